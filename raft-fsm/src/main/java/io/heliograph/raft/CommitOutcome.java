@@ -40,8 +40,11 @@ public sealed interface CommitOutcome {
 
     /** Why a command was not appended. */
     enum Reason {
-        /** The node is not the leader, or has lost contact to the majority and is about to step down. Only between nodes. */
-        NOT_LEADER(1),
+        /**
+         * The node is not the leader, is about to step down, or must commit another entry first. Only between nodes: the caller's node
+         * retries.
+         */
+        RETRY(1),
         /** The command does not fit into one log entry. */
         TOO_LARGE(2),
         /** Temporary: there is no leader, or another operation must finish first. */

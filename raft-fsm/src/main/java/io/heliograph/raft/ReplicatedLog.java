@@ -60,7 +60,7 @@ public interface ReplicatedLog extends AutoCloseable {
 
     /**
      * Transfers leadership to another member. Works on every node. Meanwhile, the leader rejects appends with
-     * {@code NOT_LEADER}, so that no write has an unknown outcome because of the transfer.
+     * {@code RETRY}, so that no write has an unknown outcome because of the transfer.
      *
      * @param to id of the new leader
      * @return completes when that node is the leader; exceptionally on timeout

@@ -446,7 +446,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                         : CompletableFuture.completedFuture(outcome));
     }
 
-    /** Sends the request to the leader until it certainly is not rejected because that node does not lead. */
+    /** Sends the request to the leader, and retries while it is rejected with {@code RETRY}. */
     private CompletableFuture<CommitOutcome> send(String kind, byte[] request, Duration timeout, long deadlineNanos) {
         // a leader that is found late still gets a moment to commit
         Duration left = Duration.ofNanos(Math.max(deadlineNanos - System.nanoTime(), ROUND_TRIP.toNanos()));
@@ -454,14 +454,14 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         String leader = status().leaderOrNull();
         CompletableFuture<CommitOutcome> attempt;
         if (opened == null || leader == null) {
-            attempt = rejected(Reason.NOT_LEADER, noLeader(timeout));
+            attempt = rejected(Reason.RETRY, noLeader(timeout));
         } else if (leader.equals(settings.self())) {
             attempt = carryOut(opened, kind, request, left);
         } else {
             attempt = forward(leader, kind, request, left);
         }
         return attempt.thenCompose(outcome -> {
-            if (!(outcome instanceof Rejected rejected) || rejected.reason() != Reason.NOT_LEADER) {
+            if (!(outcome instanceof Rejected rejected) || rejected.reason() != Reason.RETRY) {
                 return CompletableFuture.completedFuture(outcome);
             }
             if (System.nanoTime() - deadlineNanos >= 0 || isClosed) {
@@ -509,7 +509,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                         transferLeadership(settings.self(), timeout);
                     }
                     return new Rejected(
-                            Reason.NOT_LEADER, "the leader, " + leader + ", rejects it: " + rejection.getMessage());
+                            Reason.RETRY, "the leader, " + leader + ", rejects it: " + rejection.getMessage());
                 });
     }
 
@@ -526,7 +526,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         });
     }
 
-    /** Carries out the request on this node; rejects it with {@code NOT_LEADER} if this node does not lead. */
+    /** Carries out the request on this node; rejects it with {@code RETRY} if this node does not lead. */
     private CompletableFuture<CommitOutcome> carryOut(RaftNode leader, String kind, byte[] request, Duration timeout) {
         CompletableFuture<CommitOutcome> outcome =
                 kind.equals(APPEND) ? leader.append(request) : change(leader, MemberChange.decode(request));
@@ -541,7 +541,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         boolean mustLeave = !(change instanceof MemberChange.Add) && change.id().equals(settings.self());
         return mustLeave && status().isLeader()
                 ? transferLeadership()
-                        .thenApply(next -> new Rejected(Reason.NOT_LEADER, next + " leads now"))
+                        .thenApply(next -> new Rejected(Reason.RETRY, next + " leads now"))
                         .handle((rejected, failure) -> rejected != null
                                 ? rejected
                                 : new Rejected(

@@ -88,7 +88,9 @@ public final class Group implements AutoCloseable {
             try (DataOutputStream out = new DataOutputStream(bytes)) {
                 out.writeInt(commands.size());
                 for (String command : commands) {
-                    out.writeUTF(command);
+                    byte[] text = command.getBytes(StandardCharsets.UTF_8);
+                    out.writeInt(text.length);
+                    out.write(text);
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -107,7 +109,9 @@ public final class Group implements AutoCloseable {
             try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(snapshot))) {
                 int size = in.readInt();
                 for (int i = 0; i < size; i++) {
-                    restored.add(in.readUTF());
+                    byte[] text = new byte[in.readInt()];
+                    in.readFully(text);
+                    restored.add(new String(text, StandardCharsets.UTF_8));
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -167,7 +171,10 @@ public final class Group implements AutoCloseable {
 
     /** Starts a node with these members in its configuration. */
     AtomixReplicatedLog start(String id, Map<String, GroupMember> configured) throws Exception {
-        Recorder recorder = new Recorder();
+        return start(id, configured, new Recorder());
+    }
+
+    AtomixReplicatedLog start(String id, Map<String, GroupMember> configured, Recorder recorder) throws Exception {
         RaftSettings settings =
                 new RaftSettings("test", id, configured, addresses.get(id), directoryOf(id), electionTimeout, null);
         AtomixReplicatedLog log = AtomixReplicatedLog.open(settings, recorder, stops, BARRIER, written);

@@ -18,11 +18,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +100,45 @@ class MembersTest {
             group.start(out);
             assertThat(group.logs.get(out).membershipStatus().note()).contains("this node was removed from its group");
             assertThat(group.stops.stops).isEmpty();
+        }
+    }
+
+    @Test
+    void when_a_new_member_has_the_log_but_does_not_apply_it_then_it_gets_no_vote() throws Exception {
+        try (Group group = new Group(directory, "a", "b", "c").startAll()) {
+            group.append("before");
+            group.addAddress("d");
+            assertThat(change(group, new MemberChange.Add("d", group.addresses.get("d"), "http://d")))
+                    .isInstanceOf(Committed.class);
+            Group.Recorder stuck = new Group.Recorder();
+            CountDownLatch applying = stuck.block();
+
+            group.start("d", group.members(), stuck);
+
+            await().atMost(Group.PATIENCE).until(() -> applying.getCount() == 0);
+            await().during(group.electionTimeout.multipliedBy(4))
+                    .atMost(Group.PATIENCE)
+                    .until(() -> !group.logs.get("a").member("d").orElseThrow().voting());
+        }
+    }
+
+    @Test
+    void when_members_are_added_at_the_same_time_then_each_change_waits_for_the_one_before() throws Exception {
+        try (Group group = new Group(directory, "a", "b", "c").startAll()) {
+            group.append("before");
+            AtomixReplicatedLog leader = group.logs.get(group.awaitLeader());
+            List<MemberChange> changes = new ArrayList<>();
+            for (String id : List.of("d", "e", "f")) {
+                group.addAddress(id);
+                changes.add(new MemberChange.Add(id, group.addresses.get(id), "http://" + id));
+            }
+
+            List<CompletableFuture<CommitOutcome>> outcomes = changes.stream()
+                    .map(change -> leader.changeMembers(change, Group.PATIENCE))
+                    .toList();
+
+            assertThat(outcomes).map(CompletableFuture::join).hasOnlyElementsOfType(Committed.class);
+            assertThat(leader.members()).hasSize(6);
         }
     }
 
@@ -489,14 +531,9 @@ class MembersTest {
     }
 
     private static CommitOutcome change(Group group, MemberChange change) {
-        CommitOutcome outcome;
-        do {
-            outcome = group.logs
-                    .get(group.awaitLeader())
-                    .changeMembers(change, LIMIT)
-                    .join();
-        } while (outcome instanceof Rejected rejected
-                && (rejected.reason() == Reason.UNAVAILABLE || rejected.reason() == Reason.NOT_LEADER));
-        return outcome;
+        return group.logs
+                .get(group.awaitLeader())
+                .changeMembers(change, Group.PATIENCE)
+                .join();
     }
 }

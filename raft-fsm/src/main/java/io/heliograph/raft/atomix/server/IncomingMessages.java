@@ -164,7 +164,19 @@ final class IncomingMessages {
             confirmed = applied.get() >= previous.committed ? previous : confirmed;
             latest = new Contact(System.nanoTime(), request.commitIndex());
         }
-        return raft.log().forced().thenApply(durable -> new Response(0, outcome.succeeded(), outcome.lastLogIndex()));
+        CompletableFuture<Response> durable =
+                raft.log().forced().thenApply(done -> new Response(0, outcome.succeeded(), outcome.lastLogIndex()));
+        return raft.canVote() ? durable : afterApplying(durable);
+    }
+
+    /**
+     * Delays a response until the committed entries are applied. A non-voting member gets its vote for its responses, and must not get
+     * it if an entry stops its state machine.
+     */
+    private CompletableFuture<Response> afterApplying(CompletableFuture<Response> response) {
+        // queues behind those entries, then returns to the Raft thread
+        return response.thenApplyAsync(Function.identity(), raft.stateThread())
+                .thenApplyAsync(Function.identity(), raft.getThreadContext());
     }
 
     /** Before it has committed an entry of its term, a leader does not know what is committed (Raft paper, section 8). */

@@ -1,6 +1,8 @@
 package io.heliograph.it.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
@@ -26,6 +28,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
@@ -38,6 +42,8 @@ public final class Bench implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int CLIENTS = 8;
     private static final int MASS = 1_000;
+    /** For the median of what takes a second or so. */
+    private static final int SAMPLES = 9;
 
     /** Each status request costs time on the measured node, because the node counts its pending write sets. */
     private static final Duration POLL = Duration.ofMillis(100);
@@ -69,7 +75,7 @@ public final class Bench implements AutoCloseable {
 
     /**
      * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of failovers, and the parts
-     *     to measure, separated by commas: {@code single}, {@code mass}, {@code observed}, {@code growth}
+     *     to measure, separated by commas: {@code single}, {@code mass}, {@code observed}, {@code observing}, {@code growth}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -95,8 +101,8 @@ public final class Bench implements AutoCloseable {
                 }
             }
         }
-        if (parts.contains("observed")) {
-            measureObserved(report, Math.min(most, MASS));
+        if (parts.contains("observed") || parts.contains("observing")) {
+            measureObserved(report, Math.min(most, MASS), parts);
         }
         report.print(System.out);
     }
@@ -104,6 +110,8 @@ public final class Bench implements AutoCloseable {
     private static void measureSingle(Report report, int[] counts, int failovers) throws Exception {
         try (Bench bench = new Bench(report, Map.of())) {
             bench.measureNewGroup();
+            bench.measureCommand(number -> List.of("status"));
+            bench.measureCommand(number -> List.of("failover", "c0", "127.0.0.2:" + (1 + number)));
             for (int count : counts) {
                 bench.measurePublish(count);
             }
@@ -210,6 +218,24 @@ public final class Bench implements AutoCloseable {
         report.add("the first failover after the start, compared with that client", ours, rawInAll(1, REST)[0]);
     }
 
+    private void measureCommand(IntFunction<List<String>> words) {
+        String endpoint = "--endpoint=" + leader().httpUri();
+        double[] seconds = new double[SAMPLES];
+        for (int i = 0; i < seconds.length; i++) {
+            List<String> command = new ArrayList<>(words.apply(i));
+            command.add(endpoint);
+            long started = System.nanoTime();
+            CliResult result = Distribution.cli(command);
+            seconds[i] = seconds(started);
+            if (result.exitCode() != 0) {
+                throw new IllegalStateException(command + " failed: " + result.stderr());
+            }
+        }
+        report.add(
+                "`heliograph " + words.apply(0).get(0) + "` without TLS, median",
+                Report.format(Report.percentile(seconds, 0.5)));
+    }
+
     private double[] failovers(int count, Duration pause) throws Exception {
         HeliographNode leader = leader();
         return secondsUntilVisible("mysql/master/c0", count, pause, master -> leader.post(
@@ -270,7 +296,9 @@ public final class Bench implements AutoCloseable {
      */
     private void measureFailovers(String title, int count, Duration pause) throws Exception {
         progress("timing " + count + " failovers with pauses of " + pause.toMillis() + " ms");
+        Duration before = cpuOfNodes();
         double[] ours = failovers(count, pause);
+        Duration used = cpuOfNodes().minus(before);
         progress("timing the raw limit");
         Path file = Files.createTempFile("fsync", ".bin");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -288,6 +316,11 @@ public final class Bench implements AutoCloseable {
             Files.delete(file);
         }
         report("… compared with a client that writes to all three Consuls", ours, rawInAll(count, pause));
+        report.add("… CPU time of the three nodes for each", Report.format(used.toNanos() / 1e9 / count));
+    }
+
+    private Duration cpuOfNodes() {
+        return group.nodes().stream().map(Bench::cpuOf).reduce(Duration.ZERO, Duration::plus);
     }
 
     private interface Publish {
@@ -297,21 +330,29 @@ public final class Bench implements AutoCloseable {
     /** Seconds from each write until blocking queries on all three Consuls return it. */
     private double[] secondsUntilVisible(String head, int count, Duration pause, Publish publish) throws Exception {
         double[] seconds = new double[count];
-        List<HeadWatch> watches = consuls.values().stream()
-                .map(consul -> new HeadWatch(consul, head))
-                .toList();
+        List<HeadWatch> watches = watch(head);
         for (int i = 0; i < count; i++) {
             Thread.sleep(pause.toMillis());
             long started = System.nanoTime();
             publish.accept(master(i));
-            long seen = started;
-            for (HeadWatch watch : watches) {
-                seen = Math.max(seen, watch.awaitNanos(master(i)));
-            }
-            seconds[i] = (seen - started) / 1e9;
+            seconds[i] = Math.max(0, seenByAll(watches, master(i)) - started) / 1e9;
         }
         watches.forEach(HeadWatch::close);
         return seconds;
+    }
+
+    private List<HeadWatch> watch(String head) {
+        return consuls.values().stream()
+                .map(consul -> new HeadWatch(consul, head))
+                .toList();
+    }
+
+    private static long seenByAll(List<HeadWatch> watches, String master) throws Exception {
+        long seen = Long.MIN_VALUE;
+        for (HeadWatch watch : watches) {
+            seen = Math.max(seen, watch.awaitNanos(master));
+        }
+        return seen;
     }
 
     private static String master(int number) {
@@ -429,20 +470,20 @@ public final class Bench implements AutoCloseable {
             calls = repeated;
         }
         double accepted = seconds(started);
-        for (ConsulServer consul : consuls.values()) {
-            Awaitility.await()
-                    .atMost(TIMEOUT)
-                    .pollInterval(POLL)
-                    .until(() -> consul.entries("mysql/master/").entrySet().stream()
-                                    .filter(entry -> entry.getValue().value().equals(master))
-                                    .count()
-                            == count);
-        }
-        double visible = seconds(started);
+        double visible = secondsUntil(started, count, master::equals);
         report.add(
                 count + " failovers at once, until the last is accepted",
                 String.format("%.2f s, %d calls refused", accepted, refused));
         report.add("… until all are in all three Consuls", visible, rawPublish(count));
+    }
+
+    /** Seconds from a time until so many keys have a new master in each Consul. */
+    private double secondsUntil(long started, int count, Predicate<String> isNew) throws Exception {
+        Predicate<ConsulServer> isComplete = consul -> consul.entries("mysql/master/").values().stream()
+                        .filter(entry -> isNew.test(entry.value()))
+                        .count()
+                == count;
+        return (LastWrite.awaitNanos(consuls.values(), isComplete, TIMEOUT) - started) / 1e9;
     }
 
     /** What a group of this many clusters costs while nothing happens, and when a node restarts. */
@@ -522,7 +563,7 @@ public final class Bench implements AutoCloseable {
     }
 
     /** Clusters that the nodes observe, and whose masters all die at the same moment. No tool calls Heliograph. */
-    private static void measureObserved(Report report, int count) throws Exception {
+    private static void measureObserved(Report report, int count, List<String> parts) throws Exception {
         progress("observing " + count + " clusters");
         Path password = Files.writeString(Files.createTempFile("observer", ""), "any");
         Bench bench = new Bench(report, Map.of("mysql", Map.of("user", "any", "password-file", password.toString())));
@@ -544,44 +585,51 @@ public final class Bench implements AutoCloseable {
                         return null;
                     })
                     .toList());
-            progress("resting for " + 3 * REST.toSeconds() + " s");
-            Thread.sleep(2 * REST.toMillis());
-            Thread.sleep(REST.toMillis());
-            measureRest(report, leader, "CPU of a leader that observes " + count + " clusters of three servers");
-            IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, false));
-            progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
-            Thread.sleep(5 * REST.toMillis());
-            measureRest(report, leader, "… while a replica of each has been stopped for minutes");
-            IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, true));
-            Thread.sleep(REST.toMillis());
-            for (int failing : new int[] {1, count}) {
-                progress(failing + " observed masters die at once");
-                int first = failing == 1 ? 0 : 1;
-                List<Integer> all = IntStream.range(first, Math.min(count, failing + first))
-                        .boxed()
-                        .toList();
-                all.forEach(databases::stopMaster);
-                Thread.sleep(PROMOTION.toMillis());
-                long started = System.nanoTime();
-                all.forEach(databases::promote);
-                for (ConsulServer consul : bench.consuls.values()) {
-                    Awaitility.await()
-                            .atMost(TIMEOUT)
-                            .pollInterval(POLL)
-                            .until(() -> consul.entries("mysql/master/").entrySet().stream()
-                                            .filter(entry -> entry.getKey().endsWith("/hostname")
-                                                    && entry.getValue().value().startsWith("127.12."))
-                                            .count()
-                                    == Math.min(count, failing + first));
-                }
-                report.add(
-                        failing
-                                + " observed masters died; from the promotion of others until they are in all three Consuls",
-                        String.format("%.2f s", seconds(started)));
+            if (parts.contains("observing")) {
+                bench.measureObserving(databases, count);
+            }
+            if (parts.contains("observed")) {
+                Thread.sleep(REST.toMillis());
+                bench.measurePromotions(databases, count);
             }
         } finally {
             Files.delete(password);
         }
+    }
+
+    private void measureObserving(FakeDatabases databases, int count) throws Exception {
+        progress("resting for " + 4 * REST.toSeconds() + " s");
+        Thread.sleep(3 * REST.toMillis());
+        measureRest(report, leader(), "CPU of a leader that observes " + count + " clusters of three servers");
+        IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, false));
+        progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
+        Thread.sleep(5 * REST.toMillis());
+        measureRest(report, leader(), "… while a replica of each has been stopped for minutes");
+        IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, true));
+    }
+
+    private void measurePromotions(FakeDatabases databases, int count) throws Exception {
+        progress("observed masters die, one at a time, then all");
+        double[] single = new double[Math.min(SAMPLES, count)];
+        for (int i = 0; i < single.length; i++) {
+            List<HeadWatch> watches = watch("mysql/master/o" + i);
+            databases.stopMaster(i);
+            // at different moments between two questions of the nodes
+            Thread.sleep(PROMOTION.toMillis() + 23L * i);
+            long started = System.nanoTime();
+            databases.promote(i);
+            single[i] = (seenByAll(watches, FakeDatabases.address(i, 2)) - started) / 1e9;
+            watches.forEach(HeadWatch::close);
+        }
+        report.add(
+                "a promotion without a hook, until it is in all three Consuls, median",
+                Report.format(Report.percentile(single, 0.5)));
+        IntStream.range(single.length, count).forEach(databases::stopMaster);
+        Thread.sleep(PROMOTION.toMillis());
+        long started = System.nanoTime();
+        IntStream.range(single.length, count).forEach(databases::promote);
+        double all = secondsUntil(started, count, value -> value.startsWith("127.12.") && value.contains(":"));
+        report.add("… " + (count - single.length) + " at once", all, rawPublish(count));
     }
 
     private static void measureRest(Report report, HeliographNode leader, String what) throws Exception {

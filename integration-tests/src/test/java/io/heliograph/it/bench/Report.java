@@ -23,7 +23,7 @@ final class Report {
         rows.add(new Row(title, value, "", ""));
     }
 
-    private static String format(double seconds) {
+    static String format(double seconds) {
         return seconds < 1
                 ? String.format(Locale.ROOT, "%.1f ms", seconds * 1000)
                 : String.format(Locale.ROOT, "%.2f s", seconds);

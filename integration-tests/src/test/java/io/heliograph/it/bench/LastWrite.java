@@ -1,0 +1,61 @@
+package io.heliograph.it.bench;
+
+import io.heliograph.it.servers.ConsulServer;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Finds the time at which many keys are complete in all Consuls. Reading them again and again would take the processor from the nodes. So
+ * this class reads the index of the last write, and the keys only when nothing is written any more.
+ */
+final class LastWrite {
+    private static final Duration POLL = Duration.ofMillis(40);
+    private static final Duration QUIET = Duration.ofSeconds(3);
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    private LastWrite() {}
+
+    /** Returns the {@link System#nanoTime} at which the last write was seen that the Consuls needed to be complete. */
+    static long awaitNanos(Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
+            throws IOException, InterruptedException {
+        long started = System.nanoTime();
+        long changed = started;
+        List<String> known = List.of();
+        while (System.nanoTime() - started < timeout.toNanos()) {
+            boolean isDone = System.nanoTime() - changed > QUIET.toNanos()
+                    && consuls.stream().allMatch(isComplete);
+            List<String> now = indexes(consuls);
+            if (!now.equals(known)) {
+                known = now;
+                changed = System.nanoTime();
+            } else if (isDone) {
+                return changed;
+            }
+            Thread.sleep(POLL.toMillis());
+        }
+        throw new IllegalStateException("the Consuls are not complete after " + timeout.toSeconds() + " s");
+    }
+
+    /** For a key that does not exist, Consul returns the index of the last write to any key. */
+    private static List<String> indexes(Collection<ConsulServer> consuls) throws IOException, InterruptedException {
+        List<String> indexes = new ArrayList<>();
+        for (ConsulServer consul : consuls) {
+            HttpRequest request = HttpRequest.newBuilder(URI.create(consul.url() + "/v1/kv/missing"))
+                    .build();
+            indexes.add(HTTP.send(request, BodyHandlers.discarding())
+                    .headers()
+                    .firstValue("X-Consul-Index")
+                    .orElseThrow());
+        }
+        return indexes;
+    }
+}

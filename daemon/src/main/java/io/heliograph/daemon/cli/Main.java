@@ -50,6 +50,12 @@ public final class Main extends ClientCommand {
     /** Java's replacement for bytes that it cannot decode. */
     private static final char REPLACEMENT = '\uFFFD';
 
+    static {
+        // otherwise, picocli opens every jar in its search for Groovy, and loads converters that no option uses
+        System.setProperty("picocli.disable.closures", "true");
+        System.setProperty("picocli.converters.excludes", "java\\.(sql|time)\\..*");
+    }
+
     @Option(
             names = {"-c", "-command", "--command"},
             paramLabel = "COMMAND",

@@ -124,6 +124,8 @@ final class CertificateAuthority {
             throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+        // it runs for a second: an optimizing compiler would only double its CPU time
+        command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
         command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
         // clocks differ; see MemberListUpdate.CLOCK_TOLERANCE
         command.addAll(List.of("-startdate", "-5M", "-validity", Integer.toString(days)));

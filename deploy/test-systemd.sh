@@ -44,6 +44,7 @@ await() {
   done
   fail "'$*' did not succeed in 60 s"
 }
+says() { [[ "$(operate status)" == *"$1"* ]]; }
 service_pid() { run systemctl show --property MainPID --value heliograph; }
 
 trap cleanup EXIT
@@ -85,8 +86,10 @@ await operate cluster set orders 127.0.0.1:3306
 run sh -c 'cd /etc/heliograph && cp -a heliograph.yaml /root && sed -i "s/^raft:/raft:\n  election-timeout: 900ms/" heliograph.yaml'
 run systemctl reload heliograph || fail "a valid configuration is not loaded"
 await run sh -c 'systemctl status heliograph | grep -q "Restart needed for: raft.election-timeout"'
+await says "dc1/configuration needs a restart"
 run sh -c 'cp -a /root/heliograph.yaml /etc/heliograph && echo "unknown: 1" >>/etc/heliograph/heliograph.yaml'
 ! run systemctl reload heliograph 2>/dev/null || fail "reload accepts a wrong configuration"
+await says "Run: sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"
 run cp -a /root/heliograph.yaml /etc/heliograph/
 operate kv get mysql/master/orders >/dev/null || fail "the node does not continue after a wrong configuration"
 

@@ -100,6 +100,17 @@ groups:
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in less than two weeks"
           description: "Then other nodes and clients reject it, and the node does not start with it. A renewed file is loaded without a restart."
+      - alert: HeliographNodeWarning
+        # the alert above tells when the node's own certificate expires soon
+        expr: |
+          heliograph_node_warning{condition!="certificate-expires"} == 1
+          or heliograph_node_warning == 1
+          unless on (job, instance) heliograph_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10s
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.condition }}"
+          description: "The node works, but its next start or the next failover can fail. heliograph status says what to do."
       - alert: HeliographNotificationRejected
         expr: increase(heliograph_notifications_total{result="rejected"}[15m]) > 0
         labels: { severity: warning }

@@ -108,3 +108,18 @@ tests:
           - { value: 1, labels: '{cluster="orders"}' }
           - { value: 1, labels: '{cluster="users"}' }
       - { expr: 'ALERTS{cluster!=""}', eval_time: 10m, exp_samples: [] }
+
+  - name: each warning of a node is one alert
+    interval: 15s
+    input_series:
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="configuration-invalid"}', values: '1x8' }
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="token-rejected"}', values: '0x8' }
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="certificate-expires"}', values: '1x8' }
+      - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="raft"}', values: '86400x8' }
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc2",condition="certificate-expires"}', values: '1x8' }
+    promql_expr_test:
+      - expr: 'count by (instance, condition) (ALERTS{alertname="HeliographNodeWarning",alertstate="firing"})'
+        eval_time: 1m
+        exp_samples:
+          - { value: 1, labels: '{instance="dc1", condition="configuration-invalid"}' }
+          - { value: 1, labels: '{instance="dc2", condition="certificate-expires"}' }

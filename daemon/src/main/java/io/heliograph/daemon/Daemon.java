@@ -32,6 +32,7 @@ import io.heliograph.daemon.node.DataDirectory;
 import io.heliograph.daemon.node.FileReload;
 import io.heliograph.daemon.node.ProcessFailStop;
 import io.heliograph.daemon.node.SecurityWarnings;
+import io.heliograph.daemon.node.SelfCheck;
 import io.heliograph.daemon.node.SighupHandler;
 import io.heliograph.daemon.node.SnapshotScheduler;
 import io.heliograph.daemon.node.StartupCatchUp;
@@ -102,13 +103,15 @@ public final class Daemon implements AutoCloseable {
     /**
      * Starts a node. Returns before the node has found a leader.
      *
-     * @param loader reads the configuration file again for a reload
+     * @param file the configuration file
+     * @param loader reads that file again
      * @throws StartupException if the node cannot start; everything that was opened is closed again
      */
-    public static Daemon start(Configuration configuration, FileReload.FileLoader loader) throws StartupException {
+    public static Daemon start(Configuration configuration, Path file, FileReload.FileLoader loader)
+            throws StartupException {
         OpenParts parts = new OpenParts();
         try {
-            return start(configuration, loader, parts);
+            return start(configuration, file, loader, parts);
         } catch (CorruptLogException e) {
             parts.close();
             throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
@@ -125,7 +128,7 @@ public final class Daemon implements AutoCloseable {
     }
 
     /** Opens the parts in the order in which they need each other, then lets them work. */
-    private static Daemon start(Configuration configuration, FileReload.FileLoader loader, OpenParts parts)
+    private static Daemon start(Configuration configuration, Path file, FileReload.FileLoader loader, OpenParts parts)
             throws StartupException, IOException, CorruptLogException, NotBootstrappedException {
         Logging logging = Logging.ofProcess();
         logging.apply(configuration.log());
@@ -156,7 +159,10 @@ public final class Daemon implements AutoCloseable {
                 parts.add(new SnapshotScheduler(log, configuration.snapshot().afterFailover()));
         listener.listen(snapshots);
 
-        LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen);
+        SelfCheck check =
+                new SelfCheck(file, loader, configuration, authenticator::rejectedToken, InstantSource.system());
+        parts.add(PeriodicTask.start("self-check", SelfCheck.PAUSE, check::round));
+        LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen, check::warnings);
         StoreEpochs epochs = new StoreEpochs(log, delivery, configuration.kv().masterPrefix());
         WriteService writes = writeService(node, epochs, parts.add(new AddressResolver()));
         Configuration.Topology databases = configuration.topology();
@@ -363,6 +369,7 @@ public final class Daemon implements AutoCloseable {
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchFailovers(() -> node.machine().state().failovers().all());
+        metrics.watchWarnings(node.warnings());
         metrics.watchWaits(node.delivery()::waits);
         Configuration.HttpTls http = node.configuration().http().tls();
         TlsFiles raft = node.configuration().raft().tls();

@@ -50,6 +50,7 @@ public final class Authenticator {
     private final InstantSource clock;
     private final Set<String> used = ConcurrentHashMap.newKeySet();
     private final AddressLimiter failures;
+    private final FormerTokens former;
     private final Semaphore passwordChecks = new Semaphore(MAX_PASSWORD_CHECKS);
     private final Object passwordLock = new Object();
     private final SecretKeySpec fingerprintKey;
@@ -66,6 +67,7 @@ public final class Authenticator {
         this.tokens = tokens;
         this.clock = clock;
         this.failures = new AddressLimiter(clock);
+        this.former = new FormerTokens(clock);
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
         this.fingerprintKey = new SecretKeySpec(key, "HmacSHA256");
@@ -112,7 +114,7 @@ public final class Authenticator {
         Optional<Credentials> credentials = Credentials.parse(authorization);
         Optional<CachedLogin> cached = cached(fingerprint, known);
         if (cached.isPresent()) {
-            return authenticated(cached.get(), known, current);
+            return authenticated(cached.get(), known, current, address);
         }
         Optional<CachedLogin> login =
                 credentials.isEmpty() ? Optional.empty() : check(credentials.get(), known, address, fingerprint);
@@ -122,14 +124,15 @@ public final class Authenticator {
             }
             throw unknown("unknown token: check for a typing error, or whether the token was revoked");
         }
-        return authenticated(login.get(), known, current);
+        return authenticated(login.get(), known, current, address);
     }
 
-    private AuthenticatedCaller authenticated(CachedLogin login, Tokens known, Supplier<Tokens> current)
+    private AuthenticatedCaller authenticated(CachedLogin login, Tokens known, Supplier<Tokens> current, String address)
             throws AuthException {
         String name = login.caller().name();
         long expiresAt = known.token(name).map(Tokens.Token::expiresAt).orElse(0L);
         if (expiresAt != 0 && expiresAt <= clock.millis()) {
+            former.expired(name, address);
             throw unknown(
                     "the token " + name + " expired at " + Instant.ofEpochMilli(expiresAt) + "; create another one");
         }
@@ -141,6 +144,12 @@ public final class Authenticator {
                             .filter(token -> !token.isExpired(clock.millis()))
                             .isPresent();
         });
+    }
+
+    /** Names a recent caller with a revoked or expired token. Call it regularly: it also learns which tokens exist. */
+    public Optional<String> rejectedToken() {
+        former.update(tokens == null ? Tokens.NONE : tokens.get());
+        return former.recentUse();
     }
 
     /** The names of the tokens that were used since the last call. */
@@ -189,6 +198,8 @@ public final class Authenticator {
         }
         if (!hash.matches(given.secret()) || login.isEmpty()) {
             countAttempt(address);
+            former.update(known);
+            former.rejected(given, address);
             return Optional.empty();
         }
         cache(fingerprint, login.get());

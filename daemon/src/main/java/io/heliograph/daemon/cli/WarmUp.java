@@ -85,7 +85,7 @@ final class WarmUp {
         Files.writeString(file, Files.readString(file).replace("stores:\n", "log: { level: error }\n" + STORES));
         Configuration configuration = ConfigurationLoader.load(file, Map.of());
         Bootstrap.run(configuration);
-        Daemon.start(configuration, () -> configuration);
+        Daemon.start(configuration, file, () -> configuration);
         ProcessBuilder commands = new ProcessBuilder(Arrays.asList(arguments).subList(1, arguments.length))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD);

@@ -7,6 +7,7 @@ import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -185,6 +187,21 @@ final class Binder {
                 .flatMap(each -> block.isEmpty() && each.getType().isRecord()
                         ? changed(nameOf(each) + ".", each.getType(), valueOf(each, old), valueOf(each, next))
                         : Stream.of(block + nameOf(each)));
+    }
+
+    /** The files that a value and its blocks name, in the keys that are wanted. */
+    static Stream<Path> files(String key, @Nullable Object value, Predicate<String> isWanted) {
+        if (value instanceof Path file) {
+            return isWanted.test(key) ? Stream.of(file) : Stream.of();
+        } else if (value instanceof Map<?, ?> map) {
+            return files(key, map.values(), isWanted);
+        } else if (value instanceof Collection<?> items) {
+            return items.stream().flatMap(item -> files(key, item, isWanted));
+        } else if (value instanceof Record block) {
+            return Stream.of(block.getClass().getRecordComponents())
+                    .flatMap(each -> files(nameOf(each), valueOf(each, block), isWanted));
+        }
+        return Stream.of();
     }
 
     private static Object valueOf(RecordComponent component, Object read) {

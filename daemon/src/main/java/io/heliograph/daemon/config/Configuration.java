@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,15 @@ public record Configuration(
     /** The keys that need a restart and differ in another configuration. */
     public List<String> needingRestart(Configuration other) {
         return Binder.changed("", Configuration.class, this, other).toList();
+    }
+
+    /**
+     * Returns the files that this configuration names.
+     *
+     * @param keys selects keys by the last part of their name, such as {@code ca}
+     */
+    public List<Path> files(Predicate<String> keys) {
+        return Binder.files("", this, keys).distinct().toList();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.metrics;
 
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
@@ -165,6 +166,18 @@ public final class Metrics implements DeliveryMetrics {
                 .tags("use", use)
                 .strongReference(true)
                 .register(registry);
+    }
+
+    /** Adds the warnings of this node. */
+    public void watchWarnings(Supplier<List<NodeWarning>> warnings) {
+        for (NodeWarning.Kind kind : NodeWarning.Kind.values()) {
+            Gauge.builder("heliograph.node.warning", () -> warnings.get().stream()
+                            .filter(warning -> warning.kind() == kind)
+                            .count())
+                    .description("1 while this node has the warning, which heliograph status shows")
+                    .tags("condition", kind.text())
+                    .register(registry);
+        }
     }
 
     /**

@@ -19,8 +19,13 @@ public final class Systemd {
         send("--status=" + text);
     }
 
+    /** Whether systemd has started this node. */
+    static boolean isInUse() {
+        return System.getenv("NOTIFY_SOCKET") != null;
+    }
+
     private static void send(String argument) {
-        if (System.getenv("NOTIFY_SOCKET") != null) {
+        if (isInUse()) {
             try {
                 new ProcessBuilder("systemd-notify", argument).inheritIO().start();
             } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.topology;
 
+import io.heliograph.net.HostPort;
 import java.util.Locale;
 
 /** Problem of a watched cluster, with advice. */
@@ -139,6 +140,25 @@ public enum Condition {
     /** What to do. */
     public String advice() {
         return advice;
+    }
+
+    /**
+     * The usual command for a cluster of MySQL or MariaDB; empty if a person must look first.
+     *
+     * @param server the server that has this condition
+     */
+    String command(String alias, HostPort server) {
+        return switch (this) {
+            case MASTER_GONE, WRITABLE_WITHOUT_DATA -> "heliograph cluster switch " + alias + " --any --master-is-off";
+            case MASTER_READ_ONLY -> mysql(server, "set global read_only = 0");
+            case WRITABLE_REPLICA, SECOND_WRITABLE -> mysql(server, "set global read_only = 1");
+            case WRITABLE_WITHOUT_PROOF -> "heliograph failover " + alias + " " + server;
+            default -> "";
+        };
+    }
+
+    static String mysql(HostPort server, String statement) {
+        return "mysql -h " + server.host() + " -P " + server.port() + " -e '" + statement + "'";
     }
 
     /** What is seen, and what to do. */

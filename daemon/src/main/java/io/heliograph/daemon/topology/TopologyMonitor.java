@@ -805,17 +805,18 @@ public final class TopologyMonitor implements AutoCloseable {
         if (!isWatched(cluster, verdict)) {
             return "heliograph failovers"; // says who has named it: nobody should let the nodes log in there unseen
         }
+        String usual = verdict.condition().command(cluster.alias(), server);
         return switch (verdict.condition()) {
             case WRITES_WAIT -> Objects.requireNonNull(view.get(server).server().stuck())
                                     .cause()
                             == Server.Waiting.Cause.ACKNOWLEDGEMENT
-                    ? mysql(
+                    ? Condition.mysql(
                             server,
                             "set global rpl_semi_sync_"
                                     // only MySQL has such an identifier
                                     + (view.get(server).server().id().contains("-") ? "source" : "master")
                                     + "_enabled = 0")
-                    : "heliograph cluster switch " + cluster.alias() + " --any --master-is-off";
+                    : Condition.MASTER_GONE.command(cluster.alias(), server);
             case MASTER_GONE, WRITABLE_WITHOUT_DATA -> {
                 List<HostPort> able = Successors.of(cluster, view.withAliases()).able();
                 yield able.isEmpty()
@@ -823,15 +824,13 @@ public final class TopologyMonitor implements AutoCloseable {
                                         && paused(cluster).isEmpty())
                         ? ""
                         : isMySql
-                                ? "heliograph cluster switch " + cluster.alias() + " --any --master-is-off"
+                                ? usual
                                 : "psql -h " + able.get(0).host() + " -p "
                                         + able.get(0).port() + " -c 'select pg_promote()'";
             }
-            case MASTER_READ_ONLY -> isMySql ? readOnly(server, 0) : "";
-            case WRITABLE_REPLICA, SECOND_WRITABLE -> isMySql ? readOnly(server, 1) : "";
-            case WRITABLE_WITHOUT_PROOF -> "heliograph failover " + cluster.alias() + " " + server;
+            case WRITABLE_WITHOUT_PROOF -> usual;
             case FAILOVER_SUSPENDED -> watch(cluster, " --failover");
-            default -> "";
+            default -> isMySql ? usual : "";
         };
     }
 
@@ -846,14 +845,6 @@ public final class TopologyMonitor implements AutoCloseable {
                         .map(HostPort::toString)
                         .collect(Collectors.joining(" "))
                 + more;
-    }
-
-    private static String readOnly(HostPort server, int value) {
-        return mysql(server, "set global read_only = " + value);
-    }
-
-    private static String mysql(HostPort server, String statement) {
-        return "mysql -h " + server.host() + " -P " + server.port() + " -e '" + statement + "'";
     }
 
     /** Until when there is no automatic failover; empty if there is. */

@@ -265,4 +265,28 @@ class AuthenticatorTest {
             assertThat(failure).hasMessage("x has the role " + role.word() + "; this needs " + needed.word());
         }
     }
+
+    @Test
+    void when_a_revoked_token_is_used_then_it_is_reported_for_a_while_but_a_guessed_one_is_not() {
+        assertThat(authenticator.rejectedToken()).isEmpty();
+        tokens = new Tokens(Map.of("alice", new Token(Role.WRITE, SecretHash.ofGenerated("next"))), Map.of());
+
+        rejected("Bearer alice.guessed", HERE);
+        assertThat(authenticator.rejectedToken()).isEmpty();
+
+        rejected("Bearer alice.s3cret", HERE);
+        assertThat(authenticator.rejectedToken()).contains(HERE + " uses the revoked token alice");
+
+        clock.advance(Duration.ofMinutes(11));
+        assertThat(authenticator.rejectedToken()).isEmpty();
+    }
+
+    @Test
+    void when_an_expired_token_is_used_then_it_is_reported() {
+        tokens = new Tokens(Map.of("alice", new Token(Role.WRITE, ALICE.hash(), List.of(), clock.millis())), Map.of());
+
+        rejected("Bearer alice.s3cret", HERE);
+
+        assertThat(authenticator.rejectedToken()).contains(HERE + " uses the expired token alice");
+    }
 }

@@ -100,7 +100,7 @@ public final class TestNode implements AutoCloseable {
                 .map(each -> new GroupMember(
                         each.getKey(), each.getValue().raft(), each.getValue().http(), true))
                 .toList());
-        LocalNode node = new LocalNode(configuration, log, state.machine(), delivery, () -> caughtUp);
+        LocalNode node = new LocalNode(configuration, log, state.machine(), delivery, () -> caughtUp, List::of);
         StoreEpochs epochs = new StoreEpochs(log, delivery, "mysql/master");
         masters = new WriteService(
                 log,

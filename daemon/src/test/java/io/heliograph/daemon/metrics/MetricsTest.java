@@ -3,6 +3,7 @@ package io.heliograph.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.TopologyMonitor.Status;
@@ -58,6 +59,7 @@ class MetricsTest {
                 () -> Map.of("orders", new Status(Condition.MASTER_GONE, Instant.EPOCH, null, 0, "", "", "")));
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
+        metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.TOKEN_REJECTED, "", "")));
         metrics.watchFailovers(() -> List.of(failover(1, Instant.now().plusSeconds(9), "hook")));
         metrics.watchCertificate("http", () -> Optional.of(Instant.ofEpochSecond(1_900_000_000)));
         metrics.watchStores(() -> List.of(new StoreStatus(

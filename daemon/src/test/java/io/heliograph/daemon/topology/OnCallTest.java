@@ -3,6 +3,7 @@ package io.heliograph.daemon.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.topology.Condition.Severity;
+import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,13 +25,20 @@ class OnCallTest {
                 .filter(condition -> condition.severity() != Severity.OK)
                 .sorted(Comparator.comparing(Condition::severity).reversed())
                 .map(condition -> "| " + condition.seen() + " | `" + condition.text() + "` | "
-                        + condition.severity().text() + " | " + condition.advice() + " |\n")
-                .collect(Collectors.joining("", "| it says | condition | | do this |\n|---|---|---|---|\n", ""));
+                        + condition.severity().text() + " | " + condition.advice() + " | `" + command(condition)
+                        + "` |\n")
+                .collect(Collectors.joining(
+                        "", "| it says | condition | | do this | command |\n|---|---|---|---|---|\n", ""));
         String page = Files.readString(PAGE);
         int begin = page.indexOf(BEGIN) + BEGIN.length();
         if (Boolean.getBoolean("heliograph.write-reference")) {
             Files.writeString(PAGE, page.substring(0, begin) + table + page.substring(page.indexOf(END)));
         }
         assertThat(Files.readString(PAGE)).contains(BEGIN + table + END);
+    }
+
+    private static String command(Condition condition) {
+        String usual = condition.command("orders", HostPort.parse("db2:3306"));
+        return usual.isEmpty() ? "heliograph cluster show orders" : usual;
     }
 }

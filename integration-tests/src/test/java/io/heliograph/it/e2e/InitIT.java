@@ -10,6 +10,7 @@ import io.heliograph.it.servers.ProcessHost;
 import io.heliograph.it.servers.TestDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -93,5 +94,9 @@ class InitIT {
 
         done(command("failover", "shop", "127.0.0.2:3306", "--wait", "all"));
         assertThat(servers).allSatisfy(server -> assertThat(server.output()).doesNotContain("WARN", "ERROR"));
+
+        Files.writeString(files().resolve("dc2/heliograph.yaml"), "topolgy: {}\n", StandardOpenOption.APPEND);
+        await().atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(command("status").stdout()).contains("dc2/configuration has an error"));
     }
 }

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
@@ -71,13 +72,18 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         FENCED("gets no new masters", "get no new masters"),
         DIVIDED("is in another group", "are in different groups"),
         OUTDATED("may lead applications to old masters", "may lead applications to old masters"),
+        CERTIFICATE_EXPIRED("has expired", "have expired"),
         SILENT("does not respond", "do not respond"),
         STARTING("is starting", "are starting"),
         DOWN("is down", "are down"),
         CONDITION("needs attention", "need attention"),
         BEHIND("lags behind", "lag behind"),
         FAULTY("reports an error", "report errors"),
-        DRIFTED("was changed by somebody else", "were changed by somebody else");
+        DRIFTED("was changed by somebody else", "were changed by somebody else"),
+        CONFIGURATION_INVALID("has an error", "have errors"),
+        TOKEN_REJECTED("is rejected", "are rejected"),
+        CERTIFICATE_EXPIRES("expires soon", "expire soon"),
+        CONFIGURATION_CHANGED("needs a restart", "need a restart");
 
         private final String one;
         private final String many;
@@ -85,6 +91,10 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         Kind(String one, String many) {
             this.one = one;
             this.many = many;
+        }
+
+        String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
 
@@ -145,7 +155,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 .collect(Collectors.toMap(
                         problem -> new Subject("node", problem.name),
                         problem -> new Problems.Problem(
-                                problem.kind.name().toLowerCase(Locale.ROOT),
+                                problem.kind.text(),
                                 problem.severity,
                                 problem.kind.one + ": " + problem.reason,
                                 problem.command),
@@ -209,6 +219,22 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             StreamSupport.stream(node.path("stores").spliterator(), false)
                     .forEach(store -> add(id + "/" + store.path("name").asText(), store, problems));
         }
+        node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));
+    }
+
+    /** The first word of a condition is its subject, as in {@code dc1/certificate}. A newer node can have unknown conditions. */
+    private static Problem ofWarning(String id, JsonNode warning) {
+        String condition = warning.path("condition").asText();
+        Kind kind = Stream.of(Kind.values())
+                .filter(each -> each.text().equals(condition))
+                .findFirst()
+                .orElse(Kind.FAULTY);
+        return new Problem(
+                kind,
+                kind == Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING,
+                id + "/" + condition.split("-", 2)[0],
+                warning.path("reason").asText(),
+                warning.path("command").asText());
     }
 
     private static void add(String name, JsonNode store, List<Problem> problems) {

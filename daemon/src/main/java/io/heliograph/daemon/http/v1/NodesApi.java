@@ -98,6 +98,11 @@ public final class NodesApi {
                 .filter(cluster -> (cluster.master().ipv4() + cluster.master().ipv6()).isEmpty())
                 .limit(MAX_ALIASES)
                 .forEach(cluster -> unresolved.add(cluster.alias()));
+        ArrayNode warnings = json.putArray("warnings");
+        node.warnings().get().forEach(warning -> warnings.addObject()
+                .put("condition", warning.kind().text())
+                .put("reason", warning.reason())
+                .put("command", warning.command()));
         ArrayNode members = json.putArray("members");
         node.log().members().forEach(member -> members.add(MembersApi.json(member)));
         ArrayNode stores = json.putArray("stores");

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.write;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
@@ -13,7 +14,9 @@ import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The parts of this node that HTTP handlers use.
@@ -26,7 +29,8 @@ public record LocalNode(
         ReplicatedLog log,
         StateMachine machine,
         Delivery delivery,
-        BooleanSupplier caughtUp) {
+        BooleanSupplier caughtUp,
+        Supplier<List<NodeWarning>> warnings) {
 
     /** For a consistent read. */
     private static final Duration CURRENT_TIMEOUT = Duration.ofSeconds(2);

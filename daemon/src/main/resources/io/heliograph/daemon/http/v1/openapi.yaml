@@ -782,6 +782,17 @@ components:
         stateDigest: { type: string }
         delivering: { type: boolean }
         mastersWithoutAddress: { description: Aliases of up to ten clusters., type: array, items: { type: string } }
+        warnings:
+          description: Problems with the certificates, the configuration or the callers of this node.
+          type: array
+          items:
+            type: object
+            properties:
+              condition: { enum: [certificate-expired, certificate-expires, configuration-invalid, configuration-changed, token-rejected] }
+              reason: { type: string }
+              command: { type: string }
+            required: [condition, reason, command]
+            additionalProperties: false
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         stores: { type: array, items: { $ref: "#/components/schemas/Store" } }
         reachable: { const: true }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.v1.Headline.Cluster;
 import io.heliograph.daemon.http.v1.Headline.Statement;
+import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.Condition.Severity;
 import io.heliograph.daemon.topology.TopologyMonitor.Status;
@@ -166,5 +168,23 @@ class HeadlineTest {
                         "d has no working master",
                         "dc2 does not respond",
                         "orders needs attention");
+    }
+
+    @ParameterizedTest
+    @EnumSource(NodeWarning.Kind.class)
+    void when_a_node_has_a_warning_then_headline_and_notification_name_it(NodeWarning.Kind kind) {
+        dc2.putArray("warnings")
+                .addObject()
+                .put("condition", kind.text())
+                .put("reason", "why")
+                .put("command", "cure");
+
+        assertThat(worst().text()).matches("dc2/(certificate|configuration|token) .*");
+        assertThat(worst().advice()).isEqualTo("why. Run: cure");
+        assertThat(worst().severity())
+                .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING);
+        assertThat(Headline.ofNodes(nodes).values())
+                .extracting(Problems.Problem::condition)
+                .containsExactly(kind.text());
     }
 }

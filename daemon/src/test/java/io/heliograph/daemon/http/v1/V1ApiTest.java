@@ -502,6 +502,7 @@ class V1ApiTest {
                         "stateDigest",
                         "delivering",
                         "mastersWithoutAddress",
+                        "warnings",
                         "members",
                         "stores");
         assertThat(shown.path("role").asText()).isEqualTo("leader");

@@ -1,0 +1,26 @@
+package io.heliograph.daemon.config;
+
+import java.util.Locale;
+
+/**
+ * A problem that a node finds in its own files or callers. The node works, but its next start or the next failover can fail.
+ *
+ * @param reason the cause, and what to do; has no secret, because readers and chats get it
+ * @param command a complete command for the node's machine; empty if there is none
+ */
+public record NodeWarning(Kind kind, String reason, String command) {
+
+    /** Kinds of warnings. */
+    public enum Kind {
+        CERTIFICATE_EXPIRED,
+        CONFIGURATION_INVALID,
+        TOKEN_REJECTED,
+        CERTIFICATE_EXPIRES,
+        CONFIGURATION_CHANGED;
+
+        /** Name in the API, in metrics and in notifications. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.heliograph.daemon.node;
+
+import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.config.NodeWarning.Kind;
+import io.heliograph.daemon.config.Problem;
+import io.heliograph.kv.Pem;
+import io.heliograph.raft.net.ChangedFiles;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Finds the {@link NodeWarning}s of this node: reads the configuration as the next start would, and all certificates that it names.
+ * Changes nothing.
+ *
+ * <p>Threads: one calls {@link #round}; {@link #warnings} any.
+ */
+public final class SelfCheck {
+
+    public static final Duration PAUSE = Duration.ofSeconds(1);
+
+    private static final Duration NOTICE = Duration.ofDays(14);
+    /** Files are also read without a new modification time, because their permissions can change. */
+    private static final Duration REREAD = Duration.ofMinutes(5);
+    /** These keys change with the members, whom the group knows from its log. A restart at that time could cost the majority. */
+    private static final Set<String> OF_MEMBERS = Set.of("raft.members", "http.hosts");
+
+    private record Certificate(Path file, Instant begin, Instant end) {
+
+        /** A certificate of a few days is renewed automatically: only the last tenth of its life is a problem. */
+        boolean isDue(Instant now) {
+            Duration left = Duration.between(now, end);
+            return left.compareTo(NOTICE) < 0
+                    && left.compareTo(Duration.between(begin, end).dividedBy(10)) < 0;
+        }
+    }
+
+    private final Path file;
+    private final FileReload.FileLoader loader;
+    private final Configuration running;
+    private final Supplier<Optional<String>> rejectedToken;
+    private final InstantSource clock;
+    /** The newest valid content of the file. */
+    private Configuration latest;
+
+    private List<Problem> errors = List.of();
+    private List<String> needingRestart = List.of();
+    private List<Certificate> certificates;
+    private ChangedFiles changes;
+    private Instant nextRead;
+    private volatile List<NodeWarning> warnings = List.of();
+
+    /**
+     * @param running configuration that this node started with
+     * @param rejectedToken one sentence, while a caller uses a token that is no longer valid
+     */
+    public SelfCheck(
+            Path file,
+            FileReload.FileLoader loader,
+            Configuration running,
+            Supplier<Optional<String>> rejectedToken,
+            InstantSource clock) {
+        this.file = file.toAbsolutePath();
+        this.loader = loader;
+        this.running = running;
+        this.rejectedToken = rejectedToken;
+        this.clock = clock;
+        this.latest = running;
+        this.changes = watch(file, running);
+        this.certificates = certificates(running);
+        this.nextRead = clock.instant().plus(REREAD);
+    }
+
+    /** At most one for each of certificates, configuration and tokens. */
+    public List<NodeWarning> warnings() {
+        return warnings;
+    }
+
+    public void round() {
+        Instant now = clock.instant();
+        // an error can end without a change of a known file, for example when a missing one is created
+        if (changes.haveChanged() || !errors.isEmpty() || now.isAfter(nextRead)) {
+            nextRead = now.plus(REREAD);
+            read();
+        }
+        warnings = Stream.of(ofCertificates(now), ofConfiguration(), ofTokens())
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private void read() {
+        try {
+            Configuration next = loader.load();
+            if (!next.files(key -> true).equals(latest.files(key -> true))) {
+                changes = watch(file, next);
+            }
+            latest = next;
+            needingRestart = running.needingRestart(next).stream()
+                    .filter(key -> !OF_MEMBERS.contains(key))
+                    .toList();
+            errors = List.of();
+        } catch (ConfigurationException e) {
+            errors = e.problems();
+        }
+        certificates = certificates(latest);
+    }
+
+    private static ChangedFiles watch(Path file, Configuration configuration) {
+        return new ChangedFiles(
+                Stream.concat(Stream.of(file), configuration.files(key -> !key.equals("data-dir")).stream())
+                        .toArray(Path[]::new));
+    }
+
+    /** The first certificate of each chain, and the last CA of each file to expire: an old one can stay beside its successor. */
+    private static List<Certificate> certificates(Configuration configuration) {
+        Stream<Certificate> chains = configuration.files("certificate"::equals).stream()
+                .flatMap(chain -> certificates(chain).limit(1));
+        Stream<Certificate> issuers = configuration.files(Set.of("ca", "client-ca")::contains).stream()
+                .flatMap(ca -> certificates(ca).max(Comparator.comparing(Certificate::end)).stream());
+        return Stream.concat(chains, issuers)
+                .sorted(Comparator.comparing(Certificate::end))
+                .toList();
+    }
+
+    private static Stream<Certificate> certificates(Path file) {
+        try {
+            return Pem.certificates(file).stream()
+                    .map(each -> new Certificate(
+                            file,
+                            each.getNotBefore().toInstant(),
+                            each.getNotAfter().toInstant()));
+        } catch (IOException e) {
+            return Stream.of(); // an error of the configuration
+        }
+    }
+
+    private Optional<NodeWarning> ofCertificates(Instant now) {
+        return certificates.stream()
+                .filter(certificate -> certificate.isDue(now))
+                .findFirst()
+                .map(certificate -> new NodeWarning(
+                        now.isAfter(certificate.end) ? Kind.CERTIFICATE_EXPIRED : Kind.CERTIFICATE_EXPIRES,
+                        certificate.file + " is not valid after " + certificate.end
+                                + "; renew it as docs/tls.md describes, then reload the node",
+                        ""));
+    }
+
+    private Optional<NodeWarning> ofConfiguration() {
+        if (!errors.isEmpty()) {
+            // only the place: key and message can quote a secret
+            return Optional.of(new NodeWarning(
+                    Kind.CONFIGURATION_INVALID,
+                    "the node runs, but would not start again; on its machine, correct "
+                            + errors.get(0).where(),
+                    (Systemd.isInUse() ? "sudo -u " + System.getProperty("user.name") + " " : "")
+                            + "heliograph check-config --config " + file));
+        }
+        return needingRestart.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new NodeWarning(
+                        Kind.CONFIGURATION_CHANGED,
+                        "the node does not use the new " + String.join(", ", needingRestart)
+                                + " yet; restart one node at a time, each on its machine",
+                        Systemd.isInUse() ? "sudo systemctl restart heliograph" : ""));
+    }
+
+    private Optional<NodeWarning> ofTokens() {
+        return rejectedToken
+                .get()
+                .map(use -> new NodeWarning(
+                        Kind.TOKEN_REJECTED,
+                        use + "; give a caller of yours a new token, and block any other",
+                        "heliograph token list"));
+    }
+}

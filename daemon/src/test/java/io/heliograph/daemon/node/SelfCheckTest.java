@@ -1,0 +1,147 @@
+package io.heliograph.daemon.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.config.ConfigurationLoader;
+import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.config.NodeWarning.Kind;
+import io.heliograph.raft.net.TlsMaterial;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SelfCheckTest {
+
+    private static final String VALID =
+            """
+            cluster: orders
+            node: { id: dc1, data-dir: data }
+            http: { listen: "127.0.0.1:3000" }
+            raft:
+              listen: 127.0.0.1:10008
+              members:
+                dc1: { raft: "127.0.0.1:10008", http: "http://127.0.0.1:3000" }
+            """;
+    private static final String RAFT_TLS = "  tls: { certificate: node.pem, key: node.key, ca: ca.pem }";
+
+    @TempDir
+    Path directory;
+
+    private Instant now = Instant.now();
+    private Optional<String> rejectedToken = Optional.empty();
+    private int versions;
+    private int reads;
+    private SelfCheck check;
+
+    private void start(String more) throws Exception {
+        for (String name : List.of("node.pem", "node.key", "ca.pem")) {
+            Files.copy(Path.of("src/test/resources/tls", name), directory.resolve(name));
+        }
+        Path file = write(more);
+        FileReload.FileLoader loader = () -> {
+            reads++;
+            return ConfigurationLoader.load(file, Map.of());
+        };
+        check = new SelfCheck(file, loader, loader.load(), () -> rejectedToken, () -> now);
+        assertThat(warnings()).isEmpty();
+    }
+
+    private Path write(String more) throws IOException {
+        Path file = Files.writeString(directory.resolve("h.yaml"), VALID + more);
+        return Files.setLastModifiedTime(file, FileTime.from(Instant.ofEpochSecond(++versions)));
+    }
+
+    private List<NodeWarning> warnings() {
+        check.round();
+        return check.warnings();
+    }
+
+    private String reasonOf(Kind kind) {
+        assertThat(warnings()).extracting(NodeWarning::kind).containsExactly(kind);
+        return check.warnings().get(0).reason();
+    }
+
+    @Test
+    void when_no_file_changes_then_none_is_read() throws Exception {
+        start(RAFT_TLS);
+        Files.createDirectory(directory.resolve("data"));
+
+        assertThat(warnings()).isEmpty();
+        assertThat(reads).isOne();
+    }
+
+    @Test
+    void when_the_file_has_an_error_then_its_line_is_named_without_its_text_until_it_is_corrected() throws Exception {
+        start("");
+
+        write("notifications: { url: 'htps://chat.example/s3cret' }");
+        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8").doesNotContain("s3cret");
+
+        write("");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void when_a_named_file_is_deleted_then_the_configuration_is_invalid() throws Exception {
+        start(RAFT_TLS);
+
+        Files.delete(directory.resolve("node.key"));
+
+        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8");
+    }
+
+    @Test
+    void when_keys_change_then_only_those_that_need_a_restart_are_named() throws Exception {
+        start("");
+
+        write("log: { level: debug }");
+        assertThat(warnings()).isEmpty();
+
+        write("    dc2: { raft: '127.0.0.2:10008', http: 'http://127.0.0.2:3000' }");
+        assertThat(warnings()).isEmpty();
+
+        write("  election-timeout: 2s");
+        assertThat(reasonOf(Kind.CONFIGURATION_CHANGED)).contains("raft.election-timeout");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                RAFT_TLS,
+                "stores: [{ name: c, type: consul, url: 'https://127.0.0.1:1', tls: { ca: ca.pem } }]",
+                "stores: [{ name: z, type: zookeeper, connect: 'localhost:1', tls: { ca: ca.pem } }]",
+                "topology: { mysql: { user: a, password-file: node.key, ca: ca.pem } }"
+            })
+    void when_any_certificate_expires_then_it_is_named_two_weeks_before(String use) throws Exception {
+        start(use);
+        Instant end = TlsMaterial.expiry(directory.resolve(use.equals(RAFT_TLS) ? "node.pem" : "ca.pem"));
+
+        now = end.minus(Duration.ofDays(15));
+        assertThat(warnings()).isEmpty();
+
+        now = end.minus(Duration.ofDays(13));
+        assertThat(reasonOf(Kind.CERTIFICATE_EXPIRES)).contains(".pem is not valid after");
+
+        now = end.plusSeconds(1);
+        assertThat(reasonOf(Kind.CERTIFICATE_EXPIRED)).contains(".pem is not valid after");
+    }
+
+    @Test
+    void when_a_caller_uses_a_revoked_token_then_it_is_named() throws Exception {
+        start("");
+
+        rejectedToken = Optional.of("192.0.2.7 uses the revoked token hook");
+
+        assertThat(reasonOf(Kind.TOKEN_REJECTED)).startsWith(rejectedToken.get());
+    }
+}

@@ -40,6 +40,8 @@
 
     <!-- tag of tests to leave out; run-tests.sh leaves out "long" -->
     <tests.without>nothing</tests.without>
+    <!-- Java's optimizing compiler (4) costs more than it saves, unless thousands of histories are simulated. -->
+    <tests.compiler>1</tests.compiler>
     <!-- A test that hangs fails, even if it ignores interrupts, and the next one begins. -->
     <tests.limits>-Djunit.jupiter.execution.timeout.default=15m -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
@@ -441,7 +443,7 @@
           <configuration>
             <excludedGroups>${tests.without}</excludedGroups>
             <!-- the forks of a build use different ports -->
-            <argLine>-Xmx768m ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
+            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -540,6 +542,8 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/src/test/java/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
+                <arg>-J-XX:TieredStopAtLevel=1</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>

@@ -73,7 +73,7 @@ if [ "$install" = yes ] && ! "$here/install-servers.sh"; then
 fi
 
 if [ "$all" = yes ]; then
-  arguments+=(-DforkCount=2 -Dsimulation.histories=10000)
+  arguments+=(-DforkCount=2 -Dtests.compiler=4 -Dsimulation.histories=10000)
 else
   arguments+=(-Dtests.without=long -Dtests.forks=3 -DforkCount=3 -P '!lint'
     -Dheliograph.restarts=6 -Dsimulation.histories=400 -Dpowerloss.restarts=3

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -100,6 +101,8 @@ class HostileConfigurationTest {
                 1.5);
         Map<KeyPage.Row, Set<String>> keys = KeyPage.rows();
         assertThat(keys).hasSizeGreaterThan(40);
+        // the keys of a block have the same parent
+        Set<String> tried = new HashSet<>();
         for (KeyPage.Row key : keys.keySet()) {
             for (Object value : odd) {
                 // the loader resolves the host of http.listen, and tests must not use DNS
@@ -109,7 +112,9 @@ class HostileConfigurationTest {
                 for (String place : parent.isEmpty() ? List.of(key.path()) : List.of(key.path(), parent)) {
                     if (!place.equals("http") && !place.endsWith("[]")) {
                         Path file = document.put(place, value).write(directory.resolve("h.yaml"));
-                        expectAnswer(Files.readAllBytes(file), place + " = " + value);
+                        if (tried.add(Files.readString(file))) {
+                            expectAnswer(Files.readAllBytes(file), place + " = " + value);
+                        }
                     }
                 }
             }

@@ -13,6 +13,8 @@ import java.util.Map;
 /** Builds a configuration key by key. In keys, {@code <name>} means {@code dc1}, and {@code []} the first list item. */
 final class KeyDocument {
 
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     static final String NAME = "dc1";
 
     private final Map<String, Object> root = new LinkedHashMap<>();
@@ -74,7 +76,7 @@ final class KeyDocument {
     Path write(Path file) {
         try {
             Files.deleteIfExists(file);
-            return Files.write(file, new ObjectMapper().writeValueAsBytes(root));
+            return Files.write(file, JSON.writeValueAsBytes(root));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Move;
 import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.fakes.Counterexample;
 import io.heliograph.daemon.moves.MoveHistory.Rules;
 import io.heliograph.daemon.moves.MoveRules.Action;
 import io.heliograph.daemon.topology.Observation;
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.Test;
 class MoveRulesSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("simulation.histories", 400);
-    /** Enough to find out that any rule is missing. */
-    private static final int MANY = 20_000;
 
     private static final History NOTHING = History.NONE;
     private static final int MAY_LOSE = 20;
@@ -38,16 +37,15 @@ class MoveRulesSimulationTest {
     /** What remains of a history: thousands of whole ones need too much memory. */
     private record Outcome(Set<String> wrong, Map<String, Integer> seen, int acknowledgedWrites) {}
 
-    /** Whether any history goes wrong with these rules. Stops at the first one. */
-    private static boolean isEverWrong(Rules rules) {
-        return isEverWrong(rules, 0);
+    /** Whether any history goes wrong with these rules. Tries the known seed first. */
+    private static boolean isEverWrong(long known, Rules rules) {
+        return isEverWrong(known, rules, 0);
     }
 
-    private static boolean isEverWrong(Rules rules, int mayLose) {
-        return LongStream.range(0, MANY)
-                .parallel()
-                .anyMatch(seed ->
-                        !new MoveHistory(seed, rules, mayLose).run().wrong().isEmpty());
+    private static boolean isEverWrong(long known, Rules rules, int mayLose) {
+        return Counterexample.exists(
+                known,
+                seed -> !new MoveHistory(seed, rules, mayLose).run().wrong().isEmpty());
     }
 
     /** What a leader believes of a server. */
@@ -175,13 +173,14 @@ class MoveRulesSimulationTest {
 
     @Test
     void when_a_successor_need_not_have_what_the_master_had_then_older_writes_are_lost() {
-        assertThat(isEverWrong(reading(move -> with(move, move.witnesses(), move.semiSync(), List.of())), MAY_LOSE))
+        assertThat(isEverWrong(
+                        1265, reading(move -> with(move, move.witnesses(), move.semiSync(), List.of())), MAY_LOSE))
                 .isTrue();
     }
 
     @Test
     void when_the_data_centre_of_the_master_is_not_preferred_then_the_master_leaves_it_without_need() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(8755, new Rules() {
                     @Override
                     List<? extends Action> next(
                             RegisteredCluster cluster,
@@ -219,119 +218,138 @@ class MoveRulesSimulationTest {
 
     @Test
     void when_a_switch_does_not_close_the_old_master_first_then_writes_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> isSwitching(cluster) && server.source() == null
-                        ? new Belief(
-                                false,
-                                server.source(),
-                                server.receives(),
-                                server.executed(),
-                                server.received(),
-                                server.own(),
-                                server.started())
-                        : server)))
+        assertThat(isEverWrong(
+                        6250,
+                        believing((cluster, server) -> isSwitching(cluster) && server.source() == null
+                                ? new Belief(
+                                        false,
+                                        server.source(),
+                                        server.receives(),
+                                        server.executed(),
+                                        server.received(),
+                                        server.own(),
+                                        server.started())
+                                : server)))
                 .isTrue();
     }
 
     @Test
     void when_a_switch_does_not_wait_for_the_last_writes_then_they_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> isSwitching(cluster) && server.source() == null
-                        ? new Belief(
-                                server.isWritable(),
-                                server.source(),
-                                server.receives(),
-                                NOTHING,
-                                NOTHING,
-                                server.own(),
-                                server.started())
-                        : server)))
+        assertThat(isEverWrong(
+                        5000,
+                        believing((cluster, server) -> isSwitching(cluster) && server.source() == null
+                                ? new Belief(
+                                        server.isWritable(),
+                                        server.source(),
+                                        server.receives(),
+                                        NOTHING,
+                                        NOTHING,
+                                        server.own(),
+                                        server.started())
+                                : server)))
                 .isTrue();
     }
 
     @Test
     void when_only_applied_writes_count_then_some_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> new Belief(
-                        server.isWritable(),
-                        server.source(),
-                        server.receives(),
-                        server.executed(),
-                        server.executed(),
-                        server.own(),
-                        server.started()))))
+        assertThat(isEverWrong(
+                        18129,
+                        believing((cluster, server) -> new Belief(
+                                server.isWritable(),
+                                server.source(),
+                                server.receives(),
+                                server.executed(),
+                                server.executed(),
+                                server.own(),
+                                server.started()))))
                 .isTrue();
     }
 
     @Test
     void when_a_server_that_left_the_cluster_can_become_the_master_then_writes_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> new Belief(
-                        server.isWritable(),
-                        cluster.master().address(),
-                        server.receives(),
-                        server.executed(),
-                        server.received(),
-                        server.own(),
-                        server.started()))))
+        assertThat(isEverWrong(
+                        3179,
+                        believing((cluster, server) -> new Belief(
+                                server.isWritable(),
+                                cluster.master().address(),
+                                server.receives(),
+                                server.executed(),
+                                server.received(),
+                                server.own(),
+                                server.started()))))
                 .isTrue();
     }
 
     @Test
     void when_replicas_go_on_receiving_during_a_failover_then_writes_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> cluster.isClosing()
-                        ? new Belief(
-                                server.isWritable(),
-                                server.source(),
-                                false,
-                                server.executed(),
-                                server.received(),
-                                server.own(),
-                                server.started())
-                        : server)))
+        assertThat(isEverWrong(
+                        12521,
+                        believing((cluster, server) -> cluster.isClosing()
+                                ? new Belief(
+                                        server.isWritable(),
+                                        server.source(),
+                                        false,
+                                        server.executed(),
+                                        server.received(),
+                                        server.own(),
+                                        server.started())
+                                : server)))
                 .isTrue();
     }
 
     @Test
     void when_restarted_replicas_count_at_once_then_writes_are_lost() {
-        assertThat(isEverWrong(believing((cluster, server) -> new Belief(
-                        server.isWritable(),
-                        server.source(),
-                        server.receives(),
-                        server.executed(),
-                        server.received(),
-                        server.own(),
-                        Long.MIN_VALUE))))
+        assertThat(isEverWrong(
+                        15655,
+                        believing((cluster, server) -> new Belief(
+                                server.isWritable(),
+                                server.source(),
+                                server.receives(),
+                                server.executed(),
+                                server.received(),
+                                server.own(),
+                                Long.MIN_VALUE))))
                 .isTrue();
     }
 
     @Test
     void when_a_replica_with_writes_of_its_own_can_become_the_master_then_they_spread() {
-        assertThat(isEverWrong(believing((cluster, server) -> new Belief(
-                        server.isWritable(),
-                        server.source(),
-                        server.receives(),
-                        server.executed(),
-                        server.received(),
-                        NOTHING,
-                        server.started()))))
+        assertThat(isEverWrong(
+                        18127,
+                        believing((cluster, server) -> new Belief(
+                                server.isWritable(),
+                                server.source(),
+                                server.receives(),
+                                server.executed(),
+                                server.received(),
+                                NOTHING,
+                                server.started()))))
                 .isTrue();
     }
 
     @Test
     void when_fewer_replicas_have_stopped_than_can_acknowledge_then_writes_are_lost() {
-        assertThat(isEverWrong(reading(move -> with(
-                        move,
-                        move.witnesses(),
-                        new SemiSync(move.semiSync().servers(), move.semiSync().needed() + 1, 0)))))
+        assertThat(isEverWrong(
+                        6252,
+                        reading(move -> with(
+                                move,
+                                move.witnesses(),
+                                new SemiSync(
+                                        move.semiSync().servers(),
+                                        move.semiSync().needed() + 1,
+                                        0)))))
                 .isTrue();
     }
 
     @Test
     void when_a_person_has_switched_the_master_off_and_a_replica_is_not_awaited_then_writes_are_lost() {
-        assertThat(isEverWrong(reading(move -> with(move, List.of(), move.semiSync()))))
+        assertThat(isEverWrong(11392, reading(move -> with(move, List.of(), move.semiSync()))))
                 .isTrue();
     }
 
     @Test
     void when_a_statement_of_an_old_leader_can_arrive_then_a_wrong_server_opens() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(1875, new Rules() {
                     @Override
                     boolean locks() {
                         return false;
@@ -342,7 +360,7 @@ class MoveRulesSimulationTest {
 
     @Test
     void when_a_leader_acts_without_knowing_that_it_still_leads_then_a_wrong_server_opens() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(18132, new Rules() {
                     @Override
                     boolean confirms() {
                         return false;
@@ -353,7 +371,7 @@ class MoveRulesSimulationTest {
 
     @Test
     void when_servers_start_writable_then_writes_are_lost() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(18358, new Rules() {
                     @Override
                     boolean startsReadOnly() {
                         return false;
@@ -364,7 +382,7 @@ class MoveRulesSimulationTest {
 
     @Test
     void when_the_client_that_waits_for_a_group_of_writes_is_ended_first_then_writes_are_lost() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(8752, new Rules() {
                     @Override
                     boolean endsGroupsLast() {
                         return false;
@@ -376,7 +394,7 @@ class MoveRulesSimulationTest {
     @Tag("long")
     @Test
     void when_a_replica_does_not_compare_again_after_it_has_stopped_then_it_differs() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(1403, new Rules() {
                     @Override
                     boolean comparesAgain() {
                         return false;
@@ -388,7 +406,7 @@ class MoveRulesSimulationTest {
     @Tag("long")
     @Test
     void when_a_replica_acknowledges_at_once_after_a_restart_then_writes_are_lost() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(18864, new Rules() {
                     @Override
                     boolean acknowledgesAtOnce() {
                         return true;

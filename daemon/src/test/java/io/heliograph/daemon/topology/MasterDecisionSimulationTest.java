@@ -2,6 +2,7 @@ package io.heliograph.daemon.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.fakes.Counterexample;
 import io.heliograph.daemon.topology.ClusterHistory.Rules;
 import io.heliograph.daemon.topology.MasterDecision.Verdict;
 import io.heliograph.db.History;
@@ -27,8 +28,6 @@ class MasterDecisionSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("simulation.histories", 400);
     private static final int FEW = 1_000;
-    /** Enough to find out that any rule is missing. */
-    private static final int MANY = 20_000;
 
     private static List<ClusterHistory> histories(Rules rules, int count) {
         return LongStream.range(0, count)
@@ -37,11 +36,10 @@ class MasterDecisionSimulationTest {
                 .toList();
     }
 
-    /** Whether any history goes wrong with these rules. Stops at the first one. */
-    private static boolean isEverWrong(Rules rules) {
-        return LongStream.range(0, MANY)
-                .parallel()
-                .anyMatch(seed -> new ClusterHistory(seed, rules).run().isWrong());
+    /** Whether any history goes wrong with these rules. Tries the known seed first. */
+    private static boolean isEverWrong(long known, Rules rules) {
+        return Counterexample.exists(
+                known, seed -> new ClusterHistory(seed, rules).run().isWrong());
     }
 
     /**
@@ -76,7 +74,7 @@ class MasterDecisionSimulationTest {
 
     @Test
     void when_restarts_are_not_noticed_then_wrong_ones_are_published() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(625, new Rules() {
                     @Override
                     Server answer(Server answer) {
                         return TestServers.server(
@@ -95,7 +93,7 @@ class MasterDecisionSimulationTest {
 
     @Test
     void when_nobody_compares_data_then_wrong_ones_are_published() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(9303, new Rules() {
                     @Override
                     Server answer(Server answer) {
                         return TestServers.server(
@@ -115,7 +113,7 @@ class MasterDecisionSimulationTest {
     @Tag("long")
     @Test
     void when_one_node_decides_alone_then_wrong_ones_are_published() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(11310, new Rules() {
                     @Override
                     Optional<TopologyView> merge(
                             Collection<HostPort> servers,
@@ -131,7 +129,7 @@ class MasterDecisionSimulationTest {
     @Tag("long")
     @Test
     void when_one_round_is_enough_then_wrong_ones_are_published() {
-        assertThat(isEverWrong(new Rules() {
+        assertThat(isEverWrong(11604, new Rules() {
                     @Override
                     int rounds() {
                         return 1;

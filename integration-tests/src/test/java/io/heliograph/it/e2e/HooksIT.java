@@ -43,12 +43,13 @@ class HooksIT {
     @BeforeAll
     static void start() throws Exception {
         credentials = new TestCredentials();
+        // before the start: a running node reads its tokens file only once a second
+        Files.writeString(directory.resolve("write.token"), credentials.create("hooks", "write"));
         group = HeliographGroup.builder().withAuthentication(credentials).start();
         writeSettings(group.nodes().stream()
                 .map(node -> '"' + node.httpUri().toString() + '"')
                 .toList());
         Files.copy(credentials.ca(), directory.resolve("ca.pem"));
-        Files.writeString(directory.resolve("write.token"), credentials.create("hooks", "write"));
     }
 
     @AfterAll

@@ -15,7 +15,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -91,7 +90,7 @@ class MasterMoveFaultsIT extends MoveFixture {
             }
             System.out.printf("no writes for %s ms%n", application.pauses());
             application.stop();
-            assertThat(application.rowsOf(master() - 1)).containsAll(application.acknowledged());
+            assertThat(application.missingOn(master() - 1)).isEmpty();
         }
     }
 
@@ -132,8 +131,7 @@ class MasterMoveFaultsIT extends MoveFixture {
             }
             application.awaitWrites(5);
             application.stop();
-            Set<Integer> rows = application.rowsOf(master() - 1);
-            assertThat(rows).containsAll(application.acknowledged());
+            assertThat(application.missingOn(master() - 1)).isEmpty();
         }
     }
 
@@ -151,7 +149,7 @@ class MasterMoveFaultsIT extends MoveFixture {
             move(Map.of("masterIsOff", true)).orThrow();
 
             application.stop();
-            assertThat(application.rowsOf(1)).containsAll(application.acknowledged());
+            assertThat(application.missingOn(1)).isEmpty();
         }
     }
 

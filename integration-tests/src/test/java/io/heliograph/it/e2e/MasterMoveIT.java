@@ -58,8 +58,8 @@ class MasterMoveIT extends MoveFixture {
             application.stop();
             for (int i = 1; i <= 3; i++) {
                 int server = i;
-                await("all rows on " + i).atMost(SOON).untilAsserted(() -> assertThat(application.rowsOf(server - 1))
-                        .containsAll(application.acknowledged()));
+                await("all rows on " + i).atMost(SOON).untilAsserted(() -> assertThat(application.missingOn(server - 1))
+                        .isEmpty());
             }
         }
     }
@@ -104,7 +104,7 @@ class MasterMoveIT extends MoveFixture {
             System.out.printf("MariaDB: no writes for %s ms around a dead master%n", application.pauses());
             String master = watch().path("master").asText();
             int next = master.equals(address(2)) ? 2 : 3;
-            assertThat(application.rowsOf(next - 1)).containsAll(application.acknowledged());
+            assertThat(application.missingOn(next - 1)).isEmpty();
             databases.server(1).restart(); // writable
             awaitEnd(group.awaitLeader());
             // a write that was not acknowledged makes it differ
@@ -145,7 +145,7 @@ class MasterMoveIT extends MoveFixture {
             application.awaitWrites(50);
             application.stop();
             System.out.printf("MariaDB: no writes for %s ms around an automatic failover%n", application.pauses());
-            assertThat(application.rowsOf(1)).containsAll(application.acknowledged());
+            assertThat(application.missingOn(1)).isEmpty();
         }
     }
 

@@ -19,7 +19,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -166,13 +165,12 @@ class MySqlMoveIT {
                     move(group, Map.of("to", two.address())).orThrow();
                     awaitEnd(group);
                     killLeaders(group, all, application);
-                    Set<Integer> acknowledged = application.acknowledged();
                     MySqlServer old = all.stream()
                             .filter(each -> each.address()
                                     .equals(watch(group).path("master").asText()))
                             .findFirst()
                             .orElseThrow();
-                    assertThat(application.rowsOf(all.indexOf(old))).containsAll(acknowledged);
+                    assertThat(application.missingOn(all.indexOf(old))).isEmpty();
 
                     old.stop();
                     move(group, Map.of("masterIsOff", true)).orThrow();

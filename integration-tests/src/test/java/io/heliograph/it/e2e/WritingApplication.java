@@ -72,7 +72,8 @@ final class WritingApplication implements AutoCloseable {
                     LockSupport.parkNanos(1_000_000);
                 }
             } catch (SQLException e) {
-                // read-only or down: the next server
+                // read-only or down: the next server, without taking the processor from the move
+                LockSupport.parkNanos(5_000_000);
             }
         }
     }
@@ -102,6 +103,13 @@ final class WritingApplication implements AutoCloseable {
             }
         }
         return rows;
+    }
+
+    /** Acknowledged rows that a server lacks. AssertJ would compare each row with all others. */
+    Set<Integer> missingOn(int server) throws SQLException {
+        Set<Integer> missing = new HashSet<>(acknowledged());
+        missing.removeAll(rowsOf(server));
+        return missing;
     }
 
     void stop() throws InterruptedException {

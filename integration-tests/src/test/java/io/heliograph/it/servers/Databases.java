@@ -8,6 +8,10 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Database name and account that both database servers use in tests. */
 final class Databases {
@@ -15,7 +19,29 @@ final class Databases {
     static final String USER = "heliograph";
     static final String PASSWORD = "only-for-tests";
 
+    /** Data directories that no server has run in, by the name of the program. */
+    private static final Map<String, Path> INSTALLED = new ConcurrentHashMap<>();
+
     private Databases() {}
+
+    /**
+     * Creates the data directory of a new server. An installation takes seconds, so each program has one, and its servers get copies.
+     *
+     * @param installer command without the options for directories
+     */
+    static void install(String program, List<String> installer, Path data) {
+        Path installed = INSTALLED.computeIfAbsent(program, name -> {
+            Path directory = TestDirectory.create(name + "-installed").path();
+            Path files = directory.resolve("data");
+            List<String> command = new ArrayList<>(installer);
+            command.addAll(List.of("--datadir=" + files, "--tmpdir=" + directory));
+            Commands.run(command);
+            // MySQL's server_uuid
+            TestDirectory.delete(files.resolve("auto.cnf"));
+            return files;
+        });
+        Commands.run(List.of("cp", "-R", "-p", installed.toString(), data.toString()));
+    }
 
     /**
      * Writes a file for {@code --init-file} of MariaDB and MySQL, which creates database and account.

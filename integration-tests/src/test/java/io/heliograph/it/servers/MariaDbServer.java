@@ -13,6 +13,7 @@ public final class MariaDbServer extends RealServer {
     private static final int CONTAINER_PORT = 3306;
 
     private static final String LOOPBACK = "127.0.0.1";
+    private static final String SMALL_LOG = "--innodb-log-file-size=16M";
 
     private final String address;
     private final int port;
@@ -63,12 +64,11 @@ public final class MariaDbServer extends RealServer {
         List<String> install = new ArrayList<>(List.of(
                 installer.toString(),
                 "--no-defaults",
-                "--datadir=" + data,
-                temporary,
+                SMALL_LOG,
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db"));
         install.addAll(account());
-        Commands.run(install);
+        Databases.install("mariadb", install, data);
         List<String> command = new ArrayList<>(commandPrefix);
         command.addAll(List.of(
                 binary.toString(),
@@ -83,6 +83,7 @@ public final class MariaDbServer extends RealServer {
                 "--skip-name-resolve",
                 "--performance-schema=off",
                 "--innodb-buffer-pool-size=16M",
+                SMALL_LOG,
                 "--innodb-flush-log-at-trx-commit=2",
                 "--innodb-use-native-aio=0"));
         command.addAll(account());

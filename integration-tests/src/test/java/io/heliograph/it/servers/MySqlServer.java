@@ -42,8 +42,7 @@ public final class MySqlServer extends RealServer {
         TestDirectory directory = TestDirectory.create("mysql");
         int port = FreePorts.next();
         Path data = directory.path().resolve("data");
-        List<String> command =
-                new ArrayList<>(List.of(binary.toString(), "--datadir=" + data, "--tmpdir=" + directory.path()));
+        List<String> command = new ArrayList<>(List.of(binary.toString()));
         if ("root".equals(System.getProperty("user.name"))) {
             command.add("--user=root");
         }
@@ -51,8 +50,10 @@ public final class MySqlServer extends RealServer {
         command.add("--innodb-buffer-pool-size=16M");
         List<String> install = new ArrayList<>(command);
         install.add("--initialize-insecure");
-        Commands.run(install);
+        Databases.install("mysql", install, data);
         command.addAll(List.of(
+                "--datadir=" + data,
+                "--tmpdir=" + directory.path(),
                 "--init-file=" + Databases.writeInitFile(directory.path(), "set sql_log_bin = 0;\n"),
                 "--bind-address=127.0.0.1",
                 "--port=" + port,

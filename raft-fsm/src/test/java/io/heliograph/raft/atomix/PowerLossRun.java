@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -235,7 +236,8 @@ final class PowerLossRun {
                 throw e;
             }
         }
-        return Set.copyOf(state.commands);
+        // the commands are long, and differ at their beginning: hashing them would take most of the time
+        return new TreeSet<>(state.commands);
     }
 
     /** Returns rising positions; many are right after an acknowledgement, or between the steps of an operation. */

@@ -1,0 +1,30 @@
+package io.heliograph.daemon.fakes;
+
+import java.util.OptionalLong;
+import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
+
+/** Shows that a rule is needed: without it, a simulated history goes wrong. */
+public final class Counterexample {
+
+    /** Enough to find out that any rule is missing. */
+    private static final int MANY = 20_000;
+
+    private Counterexample() {}
+
+    /**
+     * Whether any history goes wrong.
+     *
+     * @param known the seed of one that did. After a change of the simulation, the search for another one can take minutes
+     */
+    public static boolean exists(long known, LongPredicate isWrong) {
+        if (isWrong.test(known)) {
+            return true;
+        }
+        OptionalLong found =
+                LongStream.range(0, MANY).parallel().filter(isWrong).findAny();
+        found.ifPresent(
+                seed -> System.out.println("History " + known + " is right now; replace this seed with " + seed));
+        return found.isPresent();
+    }
+}

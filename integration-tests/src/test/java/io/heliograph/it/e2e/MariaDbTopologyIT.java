@@ -329,9 +329,10 @@ class MariaDbTopologyIT {
         List<Connection> all = new ArrayList<>();
         connectOften(all);
         try (Statement statement = all.get(0).createStatement()) {
+            // otherwise, a node can take one of the connections that become free
+            statement.execute("set global max_connections = 10");
             statement.execute("kill user helio");
         }
-        connectOften(all);
         awaitCondition("master-unclear");
         assertThat(watch().toString()).contains("Too many connections");
         assertThat(isBlank()).isFalse();

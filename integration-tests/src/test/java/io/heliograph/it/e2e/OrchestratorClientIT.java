@@ -47,6 +47,8 @@ class OrchestratorClientIT {
     static void start() {
         nodes = new OrchestratorClientFixture();
         group = nodes.group;
+        // the first check of a password can outlast the timeout of the script, which would send a write twice
+        group.nodes().forEach(node -> expectDone(client(node).script("clusters"), ""));
     }
 
     @AfterAll

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -181,7 +182,9 @@ public record Past(
             noteSending(source, now, before, nanos);
             Server server = now.server().remembered();
             // a virtual address can lead to another server of the cluster
-            Server accepted = known.values().stream()
+            Server accepted = Stream.concat(
+                            Stream.of(address), known.keySet().stream().filter(each -> mayBe(each, server)))
+                    .flatMap(each -> Stream.ofNullable(known.get(each)))
                     .filter(each -> !each.run().isEmpty() && server.isSameRun(each))
                     .findFirst()
                     .orElse(known.get(address));
@@ -224,6 +227,13 @@ public record Past(
                                     ? now.server().with(now.writable(), last.sources())
                                     : now.server(),
                             null));
+        }
+
+        /** Whether no other server has answered at this address. Several can have been started in the same second. */
+        private boolean mayBe(HostPort address, Server server) {
+            Entry entry = servers.get(address);
+            Server last = entry == null ? null : entry.last();
+            return last == null || last.id().equals(server.id());
         }
 
         /** A replica tells whether its source still sends, although that does not respond to this node. */

@@ -45,6 +45,24 @@ class AccidentTest {
 
     // ---- the master stays
 
+    /** Its address seems to lead to the replica, as a virtual one does. */
+    @ParameterizedTest
+    @EnumSource(names = {"MYSQL", "MARIADB"})
+    void when_an_empty_master_starts_in_the_same_second_as_a_replica_then_it_is_not_taken_for_that(Kind kind) {
+        ClusterHistory cluster = new ClusterHistory(kind, 2, ClusterHistory.STARTED_TOGETHER);
+        cluster.server(0).isAlive = false;
+        cluster.server(1).isAlive = false;
+        cluster.await(5);
+        cluster.server(0).replaceBy("new", Map.of());
+        cluster.server(1).restart();
+        cluster.await(LONG);
+        assertThat(cluster.condition()).isEqualTo(Condition.OTHER_SERVER);
+        cluster.server(1).isAlive = false;
+        cluster.restartNodes(0, 1, 2);
+        cluster.await(LONG);
+        assertThat(cluster.condition()).isIn(Condition.OTHER_SERVER, Condition.HISTORY_MISSING);
+    }
+
     @ParameterizedTest
     @EnumSource
     void when_the_replica_of_a_pair_returns_first_and_is_empty_then_it_is_not_published(Kind kind) {

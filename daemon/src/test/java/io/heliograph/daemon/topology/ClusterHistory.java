@@ -51,6 +51,9 @@ final class ClusterHistory {
     /** An address that leads to another server after a failover. */
     static final HostPort VIRTUAL = new HostPort("virtual", 3306);
 
+    private static final List<HostPort> ADDRESSES =
+            IntStream.range(0, 10).mapToObj(i -> new HostPort("db" + i, 3306)).toList();
+
     enum Kind {
         MYSQL,
         MARIADB,
@@ -63,6 +66,11 @@ final class ClusterHistory {
         /** Rounds in a row with the same result. */
         int rounds() {
             return 2;
+        }
+
+        /** Whether servers start in the same second, as after a power cut, and so at each restart. Only PostgreSQL names a more exact time. */
+        boolean isStartedTogether() {
+            return false;
         }
 
         Optional<TopologyView> merge(
@@ -82,6 +90,14 @@ final class ClusterHistory {
             return MasterDecision.decide(published, known, named, view);
         }
     }
+
+    /** See {@link Rules#isStartedTogether}. */
+    static final Rules STARTED_TOGETHER = new Rules() {
+        @Override
+        boolean isStartedTogether() {
+            return true;
+        }
+    };
 
     private record Due(int tick, Runnable action) {}
 
@@ -141,7 +157,8 @@ final class ClusterHistory {
 
         Server(int number) {
             this.number = number;
-            run = ++runs;
+            runs++;
+            run = rules.isStartedTogether() && kind != Kind.POSTGRESQL ? 0 : runs;
             id = kind == Kind.POSTGRESQL ? "cluster" : "server" + number;
             isWritable = number == 0;
             source = number == 0 ? null : 0;
@@ -222,7 +239,8 @@ final class ClusterHistory {
         void restart() {
             isAlive = true;
             isHung = false;
-            run = ++runs;
+            runs++;
+            run = rules.isStartedTogether() && kind != Kind.POSTGRESQL ? run + 1 : runs;
             starts++;
         }
 
@@ -379,7 +397,11 @@ final class ClusterHistory {
 
     /** A history in which nothing happens by itself. */
     ClusterHistory(Kind kind, int size) {
-        this(1, new Rules(), kind, size);
+        this(kind, size, new Rules());
+    }
+
+    ClusterHistory(Kind kind, int size, Rules rules) {
+        this(1, rules, kind, size);
         busyUntil = Integer.MAX_VALUE;
         await(10);
     }
@@ -457,7 +479,7 @@ final class ClusterHistory {
     }
 
     static HostPort address(int server) {
-        return new HostPort("db" + server, 3306);
+        return ADDRESSES.get(server);
     }
 
     private int number(HostPort server) {
@@ -864,6 +886,7 @@ final class ClusterHistory {
         }
         boolean isAccepted = verdict.masterOrNull() == null
                 && view.get(address).server().run().equals("run" + servers[last()].run)
+                && view.get(address).server().id().equals(servers[last()].id)
                 && !Set.of(Condition.OTHER_SERVER, Condition.HISTORY_MISSING).contains(verdict.condition());
         if (isAccepted && published.get(published.size() - 1) != last()) {
             published.add(last()); // the virtual address leads to another server, which counts as the master

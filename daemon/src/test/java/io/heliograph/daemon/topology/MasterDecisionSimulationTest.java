@@ -73,6 +73,18 @@ class MasterDecisionSimulationTest {
     }
 
     @Test
+    void when_servers_were_started_in_the_same_second_then_the_histories_end_alike() {
+        List<ClusterHistory> apart = histories(new Rules(), HISTORIES / 4);
+        List<ClusterHistory> together = histories(ClusterHistory.STARTED_TOGETHER, apart.size());
+        assertThat(IntStream.range(0, apart.size())
+                        .filter(seed -> together.get(seed).isWrong()
+                                || !List.copyOf(together.get(seed).outcomes())
+                                        .equals(List.copyOf(apart.get(seed).outcomes()))))
+                .as("seeds that end differently")
+                .isEmpty();
+    }
+
+    @Test
     void when_restarts_are_not_noticed_then_wrong_ones_are_published() {
         assertThat(isEverWrong(625, new Rules() {
                     @Override

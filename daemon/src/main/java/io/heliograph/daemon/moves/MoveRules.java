@@ -490,7 +490,26 @@ public final class MoveRules {
                 && above != null
                 && !above.writable()
                 && above.source() != null
-                && !source.equals(master)
+                && mayStayBelow(source, server, move);
+    }
+
+    /**
+     * Whether it receives from another replica that has not answered in this round: that one lives, and may be busy with its own move. Nobody
+     * knows whom it follows, so that this counts only in the first seconds.
+     */
+    private boolean isBelowSilent(HostPort server, Move move) {
+        Observation at = Objects.requireNonNull(view.get(server));
+        HostPort source = at.source();
+        return source != null
+                && elapsed.compareTo(LIMIT) <= 0
+                && at.receiving()
+                && servers.contains(source)
+                && !view.containsKey(source)
+                && mayStayBelow(source, server, move);
+    }
+
+    private boolean mayStayBelow(HostPort source, HostPort server, Move move) {
+        return !source.equals(master)
                 && !source.equals(move.from())
                 && !source.equals(move.before())
                 && !isDonor(source)
@@ -512,7 +531,8 @@ public final class MoveRules {
             if (server.equals(master) || (at != null && !at.isSeen())) {
                 continue; // another name of the same server
             }
-            boolean isFollowing = at != null && (master.equals(at.source()) || isBelow(server, move));
+            boolean isFollowing =
+                    at != null && (master.equals(at.source()) || isBelow(server, move) || isBelowSilent(server, move));
             if (at == null) {
                 actions.add(new Action.Await(server + " does not respond"));
             } else if (at.writable() && !master.equals(at.source())) {

@@ -18,8 +18,10 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Cases that the simulation does not reach. */
@@ -70,7 +72,10 @@ class MoveRulesTest {
                 .noneMatch(Action.Await.class::isInstance);
     }
 
-    private static List<Action> next(Move.Kind kind, Move.Phase phase, HostPort to, Map<HostPort, Observation> view) {
+    private static List<Action> next(
+            Move.Kind kind, Move.Phase phase, HostPort to, Map<HostPort, Observation> view, HostPort... more) {
+        List<HostPort> servers =
+                Stream.concat(Stream.of(MASTER, BELOW, BEST), Stream.of(more)).toList();
         Move move = new Move(1, kind, MASTER, to, phase, null, List.of(), SemiSync.NONE, List.of(), List.of(), "", "");
         RegisteredCluster cluster = new RegisteredCluster(
                 "orders",
@@ -79,7 +84,7 @@ class MoveRulesTest {
                 new Master(to, "", ""),
                 Revision.NONE,
                 0,
-                new Watch(Watch.Kind.MYSQL, List.of(MASTER, BELOW, BEST), List.of()),
+                new Watch(Watch.Kind.MYSQL, servers, List.of()),
                 FailoverPolicy.NONE,
                 move,
                 FailoverWishes.NONE);
@@ -95,6 +100,21 @@ class MoveRulesTest {
                 BELOW, MoveHistory.observed(false, MASTER, false, true, true, some, all, History.NONE, true, 0),
                 BEST, MoveHistory.observed(false, MASTER, false, true, true, all, all, History.NONE, true, 0));
         assertThat(next(Move.Kind.CONFIRMED, Move.Phase.CLOSING, MASTER, view)).containsExactly(new Action.Name(BEST));
+    }
+
+    @Test
+    void when_the_source_of_a_replica_does_not_answer_then_the_replica_moves_only_if_it_has_lost_the_source() {
+        History all = History.parse("a:1-9");
+        Map<HostPort, Observation> view = new HashMap<>(Map.of(
+                BEST, MoveHistory.observed(true, null, false, false, false, all, all, History.NONE, true, 0),
+                MASTER, replica(BEST, true, "a:1-9"),
+                BELOW, replica(BACKUP, true, "a:1-9")));
+        Action.Await silent = new Action.Await(BACKUP + " does not respond");
+        assertThat(next(Move.Kind.SWITCH, Move.Phase.OPENING, BEST, view, BACKUP))
+                .containsExactly(silent);
+        view.put(BELOW, replica(BACKUP, false, "a:1-9"));
+        assertThat(next(Move.Kind.SWITCH, Move.Phase.OPENING, BEST, view, BACKUP))
+                .containsExactlyInAnyOrder(new Action.Run(BELOW, MoveRules.Statement.FOLLOW, BEST), silent);
     }
 
     /** MariaDB lets some users write to a read-only server. */

@@ -2,6 +2,7 @@ package io.heliograph.net;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Address of a database server or a node, for example {@code db1:3306} or {@code [2001:db8::1]:3306}.
@@ -60,6 +61,17 @@ public record HostPort(String host, int port) {
     private static String sanitized(String text) {
         String shown = text.length() <= 80 ? text : text.substring(0, 80) + "…";
         return shown.replaceAll("\\p{Cntrl}", "?");
+    }
+
+    /** The generated method is several times slower without the optimizing compiler, and addresses are the keys of most maps. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof HostPort address && port == address.port && host.equals(address.host);
+    }
+
+    @Override
+    public int hashCode() {
+        return 31 * host.hashCode() + port;
     }
 
     /** Returns {@code host:port}, with brackets around an IPv6 address. */

@@ -1,13 +1,20 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.Watch;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Registered clusters by alias.
@@ -28,6 +35,9 @@ public final class ClusterRegistry {
 
     /** Name and master of each cluster, followed by its alias: searching tens of thousands takes too long. */
     private final NavigableSet<String> addresses = new ConcurrentSkipListSet<>();
+
+    /** Aliases of the clusters that watch a server, sorted. Each connection to a database needs them. */
+    private final Map<HostPort, NavigableSet<String>> watchers = new ConcurrentHashMap<>();
 
     private final PartsHash hash = new PartsHash();
     private int level = FormatLevel.FIRST;
@@ -98,6 +108,33 @@ public final class ClusterRegistry {
         return watched.values();
     }
 
+    /** Returns the clusters that watch this server, sorted by alias. */
+    public Stream<RegisteredCluster> watching(HostPort server) {
+        return watchers.getOrDefault(server, Collections.emptyNavigableSet()).stream()
+                .flatMap(alias -> get(alias).stream())
+                .filter(cluster -> serversOf(cluster).contains(server));
+    }
+
+    private static List<HostPort> serversOf(@Nullable RegisteredCluster cluster) {
+        Watch watch = cluster == null ? null : cluster.watchOrNull();
+        return watch == null ? List.of() : watch.servers();
+    }
+
+    /** Readers find a server that stays at any moment: otherwise, a node would have no login for it. */
+    private void updateWatchers(String alias, List<HostPort> before, List<HostPort> after) {
+        if (before.equals(after)) {
+            return;
+        }
+        after.forEach(server -> watchers.computeIfAbsent(server, unused -> new ConcurrentSkipListSet<>())
+                .add(alias));
+        before.stream()
+                .filter(server -> !after.contains(server))
+                .forEach(server -> watchers.computeIfPresent(server, (unused, aliases) -> {
+                    aliases.remove(alias);
+                    return aliases.isEmpty() ? null : aliases;
+                }));
+    }
+
     /** As {@link #all}, but only the clusters whose master moves, or that Heliograph keeps alive by itself. */
     public Collection<RegisteredCluster> tended() {
         return tended.values();
@@ -137,6 +174,7 @@ public final class ClusterRegistry {
             left(replaced);
         }
         entered(cluster);
+        updateWatchers(cluster.alias(), serversOf(replaced), serversOf(cluster));
         putIf(cluster.watch().isPresent(), watched, cluster);
         putIf(cluster.isTended(), tended, cluster);
     }
@@ -155,6 +193,7 @@ public final class ClusterRegistry {
         if (removed != null) {
             left(removed);
         }
+        updateWatchers(alias, serversOf(removed), List.of());
         watched.remove(alias);
         tended.remove(alias);
     }

@@ -56,10 +56,10 @@ public final class NamedServers {
         Stream<String> requested = requests.stream()
                 .filter(request -> request.kind == kind && request.servers.contains(server))
                 .map(request -> request.alias);
-        Stream<String> watched = state.get().clusters().watched().stream()
-                .filter(cluster -> cluster.watch()
-                        .filter(watch -> watch.kind() == kind && watch.servers().contains(server))
-                        .isPresent())
+        Stream<String> watched = state.get()
+                .clusters()
+                .watching(server)
+                .filter(cluster -> cluster.watch().orElseThrow().kind() == kind)
                 .map(RegisteredCluster::alias);
         return Stream.concat(watched, requested).findFirst();
     }

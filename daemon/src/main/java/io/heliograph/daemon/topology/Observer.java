@@ -78,6 +78,9 @@ public final class Observer implements AutoCloseable {
     /** Time for each new connection while many clusters change at once. */
     private static final Duration LOGIN_COST = Duration.ofMillis(20);
 
+    /** The same for each question that can wait. */
+    private static final Duration QUESTION_COST = Duration.ofMillis(1);
+
     private static final int MAX_NOTE = 200;
 
     /**
@@ -428,7 +431,13 @@ public final class Observer implements AutoCloseable {
                         : interval.toNanos();
         long urgency = observed.sinceChange(now) / URGENCY;
         long pause = observed.isBusy(now) ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency)) : normal;
-        urgent += pause < normal ? 1 : 0;
+        boolean isUrgent = pause < normal;
+        urgent += isUrgent ? 1 : 0;
+        if (isUrgent && hook(observed) == null && (!observed.isUnpublished(now) || isSilent(server))) {
+            // thousands of clusters can wait for their new masters, and these answers name none
+            long longest = isSilent(server) ? LONGEST_INTERVAL.toNanos() : normal;
+            pause = Math.max(pause, Math.min(longest, urgentBefore * QUESTION_COST.toNanos()));
+        }
         Long before = target.askedNanos;
         boolean isNew = before == null || probe.hasLost(server.host(), server.port());
         long since = before == null ? 0 : now - before;
@@ -443,7 +452,7 @@ public final class Observer implements AutoCloseable {
         // thousands of logins would only delay the answers
         long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), urgentBefore * LOGIN_COST.toNanos());
         long calm = isMaster ? CONNECTION_AGE.toNanos() : CONNECTION_AGE.toNanos() * turns / TURNS;
-        Duration maxAge = Duration.ofNanos(pause < normal ? Math.min(login, calm) : calm);
+        Duration maxAge = Duration.ofNanos(isUrgent ? Math.min(login, calm) : calm);
         due.add(new Question(observed, server, target, probe, maxAge, delay));
     }
 
@@ -683,9 +692,7 @@ public final class Observer implements AutoCloseable {
         Verdict verdict = MasterDecision.decide(master, known, Set.of(), view);
         boolean isUrgent = verdict.newMaster().isPresent()
                 || verdict.condition().severity() == Condition.Severity.CRITICAL
-                || (!view.aliases().isEmpty()
-                        && MasterDecision.returned(TopologyMonitor.replaced(state.get(), cluster), master, view)
-                                .isPresent());
+                || TopologyMonitor.returned(state.get(), cluster, view).isPresent();
         boolean isDifferent = isUrgent
                 || verdict.condition() != Condition.NONE
                 || Successors.of(cluster, view.withAliases()).faulty().isPresent()

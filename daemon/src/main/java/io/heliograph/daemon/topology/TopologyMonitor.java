@@ -241,6 +241,14 @@ public final class TopologyMonitor implements AutoCloseable {
             return !isWriting && (nanos - changedNanos < CALM.toNanos() || nanos - comparedNanos >= pause.toNanos());
         }
 
+        /** Of more clusters than one round compares, the earliest come first: those that applications wait for. */
+        long turnNanos() {
+            if (status.proposal() != null) {
+                return comparedNanos - SLOW.toNanos();
+            }
+            return comparedNanos - revisedNanos < URGENT.toNanos() ? comparedNanos + SLOW.toNanos() : comparedNanos;
+        }
+
         void revise(long next, long nanos) {
             if (revision != next) {
                 revision = next;
@@ -382,7 +390,7 @@ public final class TopologyMonitor implements AutoCloseable {
                 .map(RegisteredCluster::alias)
                 .sorted(Comparator.comparing(
                                 (String alias) -> progress(alias).named.isEmpty())
-                        .thenComparing(alias -> progress(alias).comparedNanos))
+                        .thenComparingLong(alias -> progress(alias).turnNanos()))
                 .limit(MAX_COMPARED)
                 .collect(Collectors.toSet());
         long started = clock.getAsLong();
@@ -406,8 +414,7 @@ public final class TopologyMonitor implements AutoCloseable {
                 .filter(report -> !report.isEmpty())
                 .toList();
         long sinceRevision = started - progress.revisedNanos;
-        if (sinceRevision < SETTLING.toNanos()
-                || (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own, started))) {
+        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own, started)) {
             return;
         }
         List<HostPort> servers = cluster.watch().orElseThrow().servers();
@@ -425,7 +432,8 @@ public final class TopologyMonitor implements AutoCloseable {
                 && !cluster.isClosing()
                 && differing(cluster).isEmpty()
                 && !cluster.policy().isSuspended();
-        return !isSettled && progress.isDue(clock.getAsLong());
+        long now = clock.getAsLong();
+        return !isSettled && now - progress.revisedNanos >= SETTLING.toNanos() && progress.isDue(now);
     }
 
     /** Commits a change of this cluster, which is not compared meanwhile. */
@@ -625,7 +633,7 @@ public final class TopologyMonitor implements AutoCloseable {
             Map<HostPort, Server> known,
             TopologyView view) {
         HostPort master = cluster.master().address();
-        Optional<HostPort> back = MasterDecision.returned(replaced(state.get(), cluster), master, view);
+        Optional<HostPort> back = returned(state.get(), cluster, view);
         if (back.isPresent()) {
             return new Verdict(back.get(), Condition.NONE);
         }
@@ -766,8 +774,16 @@ public final class TopologyMonitor implements AutoCloseable {
         return isDue;
     }
 
+    /** See {@link MasterDecision#returned}. Searches the history only if a server has two addresses. */
+    static Optional<HostPort> returned(ReplicatedState state, RegisteredCluster cluster, TopologyView view) {
+        return view.aliases().isEmpty()
+                ? Optional.empty()
+                : MasterDecision.returned(
+                        replaced(state, cluster), cluster.master().address(), view);
+    }
+
     /** Addresses of the master that the nodes have replaced since a person or a tool has named one. */
-    static List<HostPort> replaced(ReplicatedState state, RegisteredCluster cluster) {
+    private static List<HostPort> replaced(ReplicatedState state, RegisteredCluster cluster) {
         List<HostPort> replaced = new ArrayList<>();
         List<Failover> all = state.failovers().all();
         for (int i = all.size() - 1; i >= 0; i--) {

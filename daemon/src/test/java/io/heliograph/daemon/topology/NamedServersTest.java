@@ -31,6 +31,15 @@ class NamedServersTest {
                 assertThat(named.clusterOf(Watch.Kind.MYSQL, OTHER)).contains("orders");
             }
             assertThat(named.clusterOf(Watch.Kind.MYSQL, OTHER)).isEmpty();
+
+            node.masters.set("billing", OTHER, true, 0, "");
+            node.masters.watch("billing", Watch.Kind.MYSQL, List.of(OTHER, REPLICA));
+            node.masters.watch("orders", Watch.Kind.MYSQL, List.of(WATCHED, OTHER));
+            node.masters.setAlias("billing", "shop");
+            assertThat(named.clusterOf(Watch.Kind.MYSQL, REPLICA)).contains("shop");
+            node.masters.unwatch("shop");
+            assertThat(named.clusterOf(Watch.Kind.MYSQL, REPLICA)).isEmpty();
+            assertThat(named.clusterOf(Watch.Kind.MYSQL, WATCHED)).contains("orders");
         }
     }
 }

@@ -188,6 +188,33 @@ class ObserverTest implements RoleProbe {
         assertThat(asked.get("db1")).as("its last change was long ago").isGreaterThan(3);
     }
 
+    /** Otherwise, the first ones to be noticed keep the servers of other clusters from being asked at all. */
+    @Test
+    void when_a_thousand_masters_die_at_once_then_each_is_asked_less_often_than_a_single_one() throws Exception {
+        for (int i = 0; i < 1_000; i++) {
+            List<HostPort> servers = List.of(new HostPort("many" + i, 3306), new HostPort("replica" + i, 3306));
+            servers.forEach(server -> answer(server.host(), server.equals(servers.get(0)), server.host(), "run"));
+            node.masters.set("c" + i, servers.get(0), true, 0, "");
+            node.masters.watch("c" + i, Watch.Kind.MYSQL, servers);
+        }
+        observe(5);
+        answers.put("db1", CompletableFuture.failedFuture(new TimeoutException()));
+        observe(4);
+        asked.clear();
+        observe(2);
+        assertThat(asked.get("db1")).isGreaterThanOrEqualTo(8);
+
+        answers.replaceAll((host, answer) ->
+                host.startsWith("many") ? CompletableFuture.failedFuture(new TimeoutException()) : answer);
+        observe(4);
+        asked.clear();
+        observe(4);
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(asked.get("many" + i)).isBetween(1, 3);
+            assertThat(asked.get("replica" + i)).isGreaterThanOrEqualTo(3);
+        }
+    }
+
     /** Decisions count answers of the last five seconds. */
     @Test
     void when_hundreds_of_clusters_are_watched_then_the_answers_of_one_with_a_condition_stay_fresh() throws Exception {

@@ -326,7 +326,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         }
         differences = all;
         changed = all;
-        rounds(1);
+        rounds(2); // new clusters are not judged at once
         compared.clear();
         requests = 0;
         rounds(3);
@@ -340,6 +340,25 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
             rounds(1);
             assertThat(compared).contains("c7");
         }
+    }
+
+    @Test
+    void when_hundreds_of_masters_are_promoted_then_the_first_do_not_wait_for_the_turn_of_all_others()
+            throws Exception {
+        Set<String> all = new HashSet<>();
+        for (int i = 0; i < 800; i++) {
+            all.add("c" + i);
+            node.masters.set("c" + i, DB1, true, 0, "");
+            node.masters.watch("c" + i, Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
+        }
+        differences = all;
+        changed = all;
+        rounds(30);
+        promote();
+
+        rounds(2);
+
+        assertThat(node.state.machine().state().failovers().all()).hasSizeGreaterThan(150);
     }
 
     private boolean isBlank() {

@@ -26,6 +26,7 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import okhttp3.Callback;
+import okhttp3.ConnectionSpec;
 import okhttp3.Dispatcher;
 import okhttp3.HttpUrl;
 import okhttp3.Interceptor;
@@ -91,7 +92,10 @@ final class ConsulHttp implements AutoCloseable {
         dispatcher.setMaxRequestsPerHost(dispatcher.getMaxRequests());
         builder.dispatcher(dispatcher);
         StoreTls tls = settings.tls();
-        if (tls != null) {
+        if (!base.isHttps()) {
+            // otherwise, OkHttp reads all CA certificates of the system, which delays the start of the node
+            builder.connectionSpecs(List.of(ConnectionSpec.CLEARTEXT));
+        } else if (tls != null) {
             builder.sslSocketFactory(tls.context().getSocketFactory(), tls.trust());
         }
         client = builder.connectTimeout(timeout)

@@ -28,8 +28,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.DoubleConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
@@ -213,7 +215,8 @@ public final class Bench implements AutoCloseable {
         Duration used = cpuOf(leader()).minus(before);
         report.add("CPU of an idle leader", String.format("%.1f %%", 100.0 * used.toNanos() / REST.toNanos()));
         report.add("resident memory of an idle leader", residentMegabytes(leader()) + " MB");
-        double ours = failovers(1, PAUSE)[0];
+        report.add("… without files, which the system can drop", megabytes(processOf(leader()), "RssAnon") + " MB");
+        double ours = failovers(1, PAUSE, response -> {})[0];
         progress("resting for " + REST.toSeconds() + " s");
         report.add("the first failover after the start, compared with that client", ours, rawInAll(1, REST)[0]);
     }
@@ -236,11 +239,16 @@ public final class Bench implements AutoCloseable {
                 Report.format(Report.percentile(seconds, 0.5)));
     }
 
-    private double[] failovers(int count, Duration pause) throws Exception {
+    /**
+     * @param responses gets the seconds until each response, which comes after the commit
+     */
+    private double[] failovers(int count, Duration pause, DoubleConsumer responses) throws Exception {
         HeliographNode leader = leader();
-        return secondsUntilVisible("mysql/master/c0", count, pause, master -> leader.post(
-                        "/v1/clusters/c0/failover", Map.of("master", master))
-                .orThrow());
+        return secondsUntilVisible("mysql/master/c0", count, pause, master -> {
+            long started = System.nanoTime();
+            leader.post("/v1/clusters/c0/failover", Map.of("master", master)).orThrow();
+            responses.accept(seconds(started));
+        });
     }
 
     /** Seconds that a client needs that forces a write to its disk and writes to all three Consuls. */
@@ -297,7 +305,8 @@ public final class Bench implements AutoCloseable {
     private void measureFailovers(String title, int count, Duration pause) throws Exception {
         progress("timing " + count + " failovers with pauses of " + pause.toMillis() + " ms");
         Duration before = cpuOfNodes();
-        double[] ours = failovers(count, pause);
+        DoubleStream.Builder responses = DoubleStream.builder();
+        double[] ours = failovers(count, pause, responses);
         Duration used = cpuOfNodes().minus(before);
         progress("timing the raw limit");
         Path file = Files.createTempFile("fsync", ".bin");
@@ -316,6 +325,9 @@ public final class Bench implements AutoCloseable {
             Files.delete(file);
         }
         report("… compared with a client that writes to all three Consuls", ours, rawInAll(count, pause));
+        report.add(
+                "… until the caller has the response, median",
+                Report.format(Report.percentile(responses.build().toArray(), 0.5)));
         report.add("… CPU time of the three nodes for each", Report.format(used.toNanos() / 1e9 / count));
     }
 
@@ -669,8 +681,12 @@ public final class Bench implements AutoCloseable {
     }
 
     private static long residentMegabytes(ProcessHandle process) {
+        return megabytes(process, "VmRSS");
+    }
+
+    private static long megabytes(ProcessHandle process, String field) {
         try (var lines = Files.lines(Path.of("/proc", Long.toString(process.pid()), "status"))) {
-            return lines.filter(line -> line.startsWith("VmRSS:"))
+            return lines.filter(line -> line.startsWith(field + ":"))
                     .mapToLong(line -> Long.parseLong(line.replaceAll("[^0-9]", "")) / 1024)
                     .findFirst()
                     .orElse(0);

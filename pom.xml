@@ -435,7 +435,21 @@
           <configuration>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
+            <!-- Otherwise, Java generates code for each concatenation of strings at its first use, and commands start slowly. -->
+            <compilerArgument>-XDstringConcat=inline</compilerArgument>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compileSourceRoots>
+                  <root>${project.build.testSourceDirectory}</root>
+                  <!-- helpers of all modules; a jar of them would be missing in builds without tests -->
+                  <root>${project.basedir}/../integration-tests/src/shared/java</root>
+                </compileSourceRoots>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
@@ -575,6 +589,9 @@
             <version>${spotless.version}</version>
             <configuration>
               <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                </includes>
                 <palantirJavaFormat>
                   <version>${palantir-java-format.version}</version>
                 </palantirJavaFormat>

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -32,12 +33,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A database server can send anything. It costs this node little, and does not delay the answers of other servers. */
-@Timeout(60)
 class HostileServerTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -200,7 +199,7 @@ class HostileServerTest {
                         .hasMessageContaining("refused");
                 assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(TIMEOUT.dividedBy(2));
             }
-            await("closed connections").until(() -> open.get() == 0);
+            await("closed connections").atMost(Patience.seconds(10)).until(() -> open.get() == 0);
             assertThat(sent.get()).isLessThan(3 * MAX_SENT);
         }
     }

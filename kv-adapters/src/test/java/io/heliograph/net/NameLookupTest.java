@@ -3,6 +3,7 @@ package io.heliograph.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class NameLookupTest {
 
-    private static final Duration LONG = Duration.ofSeconds(20);
+    private static final Duration LONG = Patience.seconds(20);
 
     private static <T> T result(CompletableFuture<T> future) throws Exception {
         return future.get(LONG.toMillis(), TimeUnit.MILLISECONDS);

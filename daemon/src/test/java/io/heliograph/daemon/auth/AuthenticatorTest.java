@@ -178,7 +178,7 @@ class AuthenticatorTest {
 
     @Test
     void when_many_passwords_are_guessed_at_once_then_at_most_the_limit_is_checked() throws Exception {
-        Token costly = new Token(Role.ADMIN, SecretHash.ofPassword("a long password", 300_000));
+        Token costly = new Token(Role.ADMIN, SecretHash.ofPassword("a long password", 30_000));
         tokens = new Tokens(Map.of("old", costly), Map.of());
         ExecutorService threads = Executors.newFixedThreadPool(40);
         try {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -291,7 +292,7 @@ class ClientCommandsTest {
         server.respond(200, STATUS.replace("QUORUM", "true"));
         Thread command = new Thread(() -> Run.at(server, "status", "--watch"));
         command.start();
-        await().until(() -> server.requests.size() > 1);
+        await().atMost(Patience.seconds(10)).until(() -> server.requests.size() > 1);
         command.interrupt();
         command.join(5_000);
         assertThat(command.isAlive()).isFalse();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.Console;
+import io.heliograph.testing.Patience;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -78,7 +79,8 @@ class ManPageTest {
         try (InputStream out = groff.getInputStream()) {
             shown = new String(out.readAllBytes(), StandardCharsets.US_ASCII).replaceAll(".\b", "");
         }
-        assertThat(groff.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(groff.waitFor(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
         assertThat(directory.resolve("err")).isEmptyFile();
         assertThat(groff.exitValue()).isZero();
         assertThat(shown).contains("failover ALIAS MASTER", "--delete-keys", "EXIT STATUS");

@@ -3,6 +3,7 @@ package io.heliograph.daemon.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class HostileConfigurationTest {
     private static final int MOST_LINES = 1_001;
 
     /** Most documents take a hundredth of this; quadratic time would take minutes. */
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration LIMIT = Patience.seconds(20);
 
     @TempDir
     private static Path directory = Path.of("");

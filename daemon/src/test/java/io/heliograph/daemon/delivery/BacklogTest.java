@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.fakes.FakeClock;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -66,9 +67,10 @@ class BacklogTest {
         });
         Thread paused = new Thread(pause);
         paused.start();
-        await().until(() -> paused.getState() == Thread.State.TIMED_WAITING);
+        await().atMost(Patience.seconds(10)).until(() -> paused.getState() == Thread.State.TIMED_WAITING);
         backlog.addFresh(List.of("new"));
-        assertThat(pause.get(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(pause.get(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.heliograph.daemon.delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.kv.Revision;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -54,7 +55,7 @@ class DeliveryNotifierTest {
     }
 
     private static Map<String, Boolean> answer(CompletableFuture<Map<String, Boolean>> future) throws Exception {
-        return future.get(10, TimeUnit.SECONDS);
+        return future.get(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
@@ -127,7 +128,7 @@ class DeliveryNotifierTest {
         hold("one", "a", 7);
         hold("two", "a", 7);
         assertThat(answer(await(wanted, LONG))).isEqualTo(BOTH);
-        org.awaitility.Awaitility.await().until(() -> notifier.waiting() == 0);
+        org.awaitility.Awaitility.await().atMost(Patience.seconds(10)).until(() -> notifier.waiting() == 0);
         assertThat(notifier.await(Map.of("a", new Revision(8)), LONG)).isPresent();
     }
 

@@ -10,6 +10,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult.Unavailable;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.testing.Patience;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** Threads of the workers, and stores that are added, replaced and removed. */
 class DeliveryTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
 
     private final StateMachineFixture state = new StateMachineFixture();
     private final FakeStore one = new FakeStore();
@@ -245,7 +246,9 @@ class DeliveryTest {
         assertThat(wait).isNotDone();
         assertThat(delivery.delivered(wanted)).containsEntry("two", false);
         allowed.countDown();
-        assertThat(wait.orTimeout(10, TimeUnit.SECONDS).join()).containsEntry("two", true);
+        assertThat(wait.orTimeout(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS)
+                        .join())
+                .containsEntry("two", true);
         assertThat(next.sets()).isEqualTo(state.writeSets());
         assertThat(two.isClosed()).isTrue();
         state.put("b", "1");
@@ -263,7 +266,9 @@ class DeliveryTest {
                 .orElseThrow();
         await().atMost(SOON).until(() -> one.sets().equals(state.writeSets()));
         delivery.remove("two");
-        assertThat(wait.orTimeout(10, TimeUnit.SECONDS).join()).containsOnlyKeys("one-" + hashCode());
+        assertThat(wait.orTimeout(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS)
+                        .join())
+                .containsOnlyKeys("one-" + hashCode());
         assertThat(two.isClosed()).isTrue();
         assertThat(delivery.status()).hasSize(1);
     }

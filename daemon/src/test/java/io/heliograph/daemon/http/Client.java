@@ -2,6 +2,7 @@ package io.heliograph.daemon.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -74,7 +75,7 @@ public final class Client {
     /** Sends a request line that client libraries reject. Returns the status line of the response. */
     public String raw(String requestLine) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port)) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout((int) Patience.seconds(20).toMillis());
             socket.getOutputStream()
                     .write((requestLine
                                     + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")

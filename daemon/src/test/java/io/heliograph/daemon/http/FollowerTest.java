@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.Patience;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -140,7 +141,7 @@ class FollowerTest {
     @Test
     void when_nodes_are_listed_then_those_that_do_not_respond_are_unreachable() {
         follower.delivery.open();
-        await().until(follower.delivery::isOpen);
+        await().atMost(Patience.seconds(10)).until(follower.delivery::isOpen);
         JsonNode nodes = follower.client.get("/v1/nodes").json();
         assertThat(nodes).hasSize(3);
         assertThat(nodes.at("/0/id").asText()).isEqualTo("dc1");

@@ -7,6 +7,7 @@ import io.heliograph.daemon.http.server.RequestDispatcher;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.testing.Patience;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -177,7 +178,7 @@ class HttpFuzzTest {
     /** The status line up to the status; empty when the server closes the connection without a response. */
     private String send(byte[] request) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", node.port())) {
-            socket.setSoTimeout(8_000);
+            socket.setSoTimeout((int) Patience.seconds(8).toMillis());
             socket.getOutputStream().write(request);
             socket.shutdownOutput();
             InputStream in = socket.getInputStream();

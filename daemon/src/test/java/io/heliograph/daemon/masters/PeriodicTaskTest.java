@@ -2,6 +2,7 @@ package io.heliograph.daemon.masters;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +15,8 @@ class PeriodicTaskTest {
     private final LinkedBlockingQueue<String> runs = new LinkedBlockingQueue<>();
 
     private void awaitRun() throws InterruptedException {
-        assertThat(runs.poll(30, TimeUnit.SECONDS)).isEqualTo("run");
+        assertThat(runs.poll(Patience.seconds(30).toSeconds(), TimeUnit.SECONDS))
+                .isEqualTo("run");
     }
 
     @Test

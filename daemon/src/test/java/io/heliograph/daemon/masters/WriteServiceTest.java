@@ -15,6 +15,7 @@ import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftRole;
+import io.heliograph.testing.Patience;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -231,7 +232,7 @@ class WriteServiceTest {
     void when_a_host_has_only_an_ipv6_address_any_more_then_that_is_published_with_a_warning() {
         masters.set("a", DB1, false, 0, "");
         address = "2001:db8::1";
-        await().untilAsserted(() -> {
+        await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             List<String> warnings = warnings(masters.submit("a"));
             assertThat(ipv4()).isEmpty();
             assertThat(warnings)
@@ -296,7 +297,7 @@ class WriteServiceTest {
     void when_masters_are_submitted_then_they_are_resolved_again() {
         masters.set("a", DB1, false, 0, "");
         address = "10.0.0.99";
-        await().untilAsserted(() -> {
+        await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             assertThat(masters.submit("a")).isInstanceOf(WriteOutcome.Committed.class);
             assertThat(ipv4()).isEqualTo("10.0.0.99");
         });

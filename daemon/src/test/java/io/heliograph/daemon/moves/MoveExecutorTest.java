@@ -18,6 +18,7 @@ import io.heliograph.db.DatabaseProbe;
 import io.heliograph.db.Logins;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,8 +45,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 class MoveExecutorTest {
 
-    private static final Duration SOON = Duration.ofSeconds(5);
-    private static final Duration LATER = Duration.ofSeconds(20);
+    private static final Duration SOON = Patience.seconds(5);
+    private static final Duration LATER = Patience.seconds(20);
+    private static final Duration SEVERAL_ROUNDS = Duration.ofSeconds(5);
 
     private static final DatabaseLogin LOGIN = new DatabaseLogin("helio", "any", null, false);
 
@@ -215,7 +217,7 @@ class MoveExecutorTest {
         node.masters.failover("orders", three.address(), false, null, 0, "by hand", "me");
         three.follow(null);
         three.readOnly = false;
-        pause(SOON);
+        pause(SEVERAL_ROUNDS);
         assertThat(two.readOnly).isTrue();
         assertThat(three.readOnly).isFalse();
     }
@@ -445,7 +447,7 @@ class MoveExecutorTest {
         one.isDown = false;
         await().atMost(SOON)
                 .until(() -> moves.waitsFor("orders").join().startsWith(one.address() + " has other data than before"));
-        pause(SOON);
+        pause(SEVERAL_ROUNDS);
         assertThat(one.readOnly).isFalse();
         assertThat(one.source).isZero();
     }
@@ -477,7 +479,7 @@ class MoveExecutorTest {
             throws Exception {
         startAutomatically();
         three.down();
-        pause(SOON);
+        pause(SEVERAL_ROUNDS);
         one.down();
         move(two, true, true);
         awaitOpen(two, SOON);
@@ -567,7 +569,7 @@ class MoveExecutorTest {
     @Test
     void when_the_master_dies_then_a_replica_with_all_acknowledged_writes_replaces_it() throws Exception {
         startAutomatically();
-        pause(SOON.plusSeconds(2)); // the nodes remember what the master had
+        pause(SEVERAL_ROUNDS.plusSeconds(2)); // the nodes remember what the master had
         two.io = "Connecting"; // for a moment
         assertThat(one.acknowledgedWrite()).isTrue();
         one.down();
@@ -581,7 +583,7 @@ class MoveExecutorTest {
     @Test
     void when_too_few_replicas_say_that_they_have_lost_the_master_then_its_keys_stay() throws Exception {
         startAutomatically();
-        pause(SOON.plusSeconds(2)); // the nodes remember what the master had
+        pause(SEVERAL_ROUNDS.plusSeconds(2)); // the nodes remember what the master had
         for (FakeDatabase each : databases) {
             each.down();
         }
@@ -617,7 +619,7 @@ class MoveExecutorTest {
             replica.events.put("off", "SLAVESIDE_DISABLED");
         }
         node.masters.setPolicy("orders", watchAutomatically(List.of(), new ArrayList<>()));
-        pause(SOON.plusSeconds(2));
+        pause(SEVERAL_ROUNDS.plusSeconds(2));
         one.down();
         await().atMost(LATER).until(() -> !two.readOnly || !three.readOnly);
         FakeDatabase next = two.readOnly ? three : two;
@@ -633,7 +635,7 @@ class MoveExecutorTest {
         node.masters.setPolicy(
                 "orders", moves.planner("orders").failoverPolicy(cluster(), List.of(), 5_000, false, problems));
         assertThat(problems).isEmpty();
-        pause(SOON.plusSeconds(2)); // the nodes remember what the master had
+        pause(SEVERAL_ROUNDS.plusSeconds(2)); // the nodes remember what the master had
     }
 
     @Test
@@ -793,7 +795,7 @@ class MoveExecutorTest {
     @Test
     void when_somebody_switches_the_fence_off_then_automatic_failover_ends_with_a_condition() throws Exception {
         startAutomatically();
-        pause(SOON);
+        pause(SEVERAL_ROUNDS);
         assertThat(cluster().policy().isAutomatic()).isTrue();
         one.variables.put("rpl_semi_sync_master_enabled", "OFF");
         await().atMost(LATER).until(() -> !cluster().policy().isAutomatic());
@@ -812,23 +814,23 @@ class MoveExecutorTest {
         three.down(); // for weeks: so long, the move does not end
         move(two, false);
         awaitOpen(two, SOON);
-        pause(SOON);
+        pause(SEVERAL_ROUNDS);
         assertThat(cluster().policy().isAutomatic()).isTrue();
         two.variables.put("rpl_semi_sync_master_wait_for_slave_count", "1");
-        await().atMost(Duration.ofSeconds(40)).until(() -> !cluster().policy().isAutomatic());
+        await().atMost(Patience.seconds(40)).until(() -> !cluster().policy().isAutomatic());
         assertThat(cluster().isMoving()).isTrue();
     }
 
     @Test
     void when_the_master_returns_and_dies_again_within_an_hour_then_a_person_must_replace_it() throws Exception {
         startAutomatically();
-        pause(SOON.plusSeconds(2));
+        pause(SEVERAL_ROUNDS.plusSeconds(2));
         node.masters.setPolicy("orders", cluster().policy().failedOver(System.currentTimeMillis() - 20 * 60_000));
         one.restart();
         await().atMost(LATER).pollInterval(Duration.ofMillis(1)).until(() -> cluster()
                 .isClosing());
         one.down();
-        pause(LATER.dividedBy(2));
+        pause(SEVERAL_ROUNDS.multipliedBy(2));
         assertThat(two.readOnly && three.readOnly).isTrue();
         assertThat(moves.waitsFor("orders").join()).contains("--master-is-off");
         move(null, true);
@@ -838,7 +840,7 @@ class MoveExecutorTest {
     @Test
     void when_the_new_master_restarts_within_an_hour_then_it_accepts_writes_again() throws Exception {
         startAutomatically();
-        pause(SOON.plusSeconds(2));
+        pause(SEVERAL_ROUNDS.plusSeconds(2));
         node.masters.setPolicy("orders", cluster().policy().failedOver(System.currentTimeMillis() - 20 * 60_000));
         one.restart();
         awaitOpen(one, LATER);
@@ -857,7 +859,7 @@ class MoveExecutorTest {
         List<String> problems = new ArrayList<>();
         node.masters.setPolicy("orders", watchAutomatically(List.of(three.address()), problems));
         assertThat(problems).isEmpty();
-        pause(SOON.plusSeconds(2)); // the nodes remember what the master had
+        pause(SEVERAL_ROUNDS.plusSeconds(2)); // the nodes remember what the master had
         two.io = "Connecting"; // for a moment
         assertThat(one.acknowledgedWrite()).isTrue();
         one.down();

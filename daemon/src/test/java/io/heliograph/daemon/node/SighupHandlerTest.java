@@ -3,6 +3,7 @@ package io.heliograph.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class SighupHandlerTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
 
     private final SighupHandler sighup = new SighupHandler();
     private final AtomicInteger runs = new AtomicInteger();

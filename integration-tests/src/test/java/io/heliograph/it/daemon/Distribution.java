@@ -2,6 +2,7 @@ package io.heliograph.it.daemon;
 
 import io.heliograph.it.servers.ChildProcesses;
 import io.heliograph.it.servers.Commands;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * daemon module has built.
  */
 public final class Distribution {
-    private static final int CLI_TIMEOUT_SECONDS = 60;
+    private static final long CLI_TIMEOUT_SECONDS = Patience.seconds(60).toSeconds();
     private static final String BUILT = "daemon/target/heliograph";
 
     private Distribution() {}

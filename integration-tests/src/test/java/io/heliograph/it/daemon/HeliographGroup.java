@@ -1,6 +1,7 @@
 package io.heliograph.it.daemon;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -13,7 +14,7 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /** A group of daemons, each a process on this machine. */
 public final class HeliographGroup implements AutoCloseable {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Patience.seconds(60);
     private static final Duration POLL = Duration.ofMillis(50);
 
     private final Map<String, HeliographNode> nodes;
@@ -96,6 +97,7 @@ public final class HeliographGroup implements AutoCloseable {
         try {
             return Awaitility.await("a leader among " + candidates)
                     .atMost(TIMEOUT)
+                    .pollDelay(Duration.ZERO)
                     .pollInterval(POLL)
                     .until(() -> leaderAmong(candidates), Optional::isPresent)
                     .orElseThrow();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.watch.KeyWatcher;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,15 +12,13 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the test harness: the fault controls of {@link HeliographGroup} and its nodes. */
 @Tag("long")
-@Timeout(240)
 class HeliographGroupIT {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Patience.seconds(30);
 
     @Test
     void when_the_leader_is_killed_then_a_failover_is_still_delivered_to_every_consul() {

@@ -3,6 +3,7 @@ package io.heliograph.it.daemon;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.servers.ProcessHost;
 import io.heliograph.it.servers.TestDirectory;
+import io.heliograph.testing.Patience;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A daemon process, with its configuration file and data in its own directory. */
 public final class HeliographNode {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration START_TIMEOUT = Patience.seconds(60);
+    private static final Duration PROBE_TIMEOUT = Patience.seconds(2);
 
     private final String id;
     private final URI httpUri;

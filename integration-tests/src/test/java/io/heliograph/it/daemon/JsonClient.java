@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** HTTP client of one daemon. Every request has a timeout. */
 final class JsonClient {
-    static final Duration TIMEOUT = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Patience.seconds(20);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final URI base;
@@ -31,7 +32,7 @@ final class JsonClient {
         this.base = base;
         this.credentials = credentials;
         HttpClient.Builder builder =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Duration.ofSeconds(3));
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(Patience.seconds(3));
         this.client = (credentials == null ? builder : builder.sslContext(credentials.trust())).build();
     }
 

@@ -21,10 +21,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Three nodes that require TLS and authentication from every client and from each other. */
-@Timeout(180)
 class AccessIT {
 
     private static final TestCredentials CREDENTIALS = new TestCredentials();

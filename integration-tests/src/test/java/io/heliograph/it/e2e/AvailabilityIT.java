@@ -6,6 +6,7 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.NoResponseException;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,12 +20,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Measures how long writes fail after a leader failure, with default timeouts and three nodes. */
 @Tag("long")
 @Tag("alone")
-@Timeout(240)
 class AvailabilityIT {
 
     private static final int KILLS = 7;
@@ -150,7 +149,7 @@ class AvailabilityIT {
 
     private static void awaitMore(AtomicInteger written, int more) {
         int wanted = written.get() + more;
-        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> written.get() >= wanted);
+        Awaitility.await().atMost(Patience.seconds(30)).until(() -> written.get() >= wanted);
     }
 
     @Test

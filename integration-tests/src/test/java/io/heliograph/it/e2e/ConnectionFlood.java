@@ -1,5 +1,6 @@
 package io.heliograph.it.e2e;
 
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -81,7 +82,7 @@ final class ConnectionFlood implements AutoCloseable {
     @Override
     public void close() throws InterruptedException {
         thread.shutdown();
-        if (!thread.awaitTermination(20, TimeUnit.SECONDS)) {
+        if (!thread.awaitTermination(Patience.seconds(20).toSeconds(), TimeUnit.SECONDS)) {
             throw new IllegalStateException("the connection flood did not stop");
         }
         open.forEach(ConnectionFlood::close);

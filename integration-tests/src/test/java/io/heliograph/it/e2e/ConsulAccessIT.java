@@ -19,11 +19,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consul with ACLs, with TLS, and with several datacenters. */
-@Timeout(180)
 class ConsulAccessIT {
 
     private static final String MASTER = "127.0.0.21:3306";

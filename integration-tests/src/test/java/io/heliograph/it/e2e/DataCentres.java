@@ -6,6 +6,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.watch.KeyWatcher;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,7 +18,7 @@ import java.util.function.UnaryOperator;
 final class DataCentres implements AutoCloseable {
 
     static final List<String> IDS = List.of("dc1", "dc2", "dc3");
-    static final Duration SOON = Duration.ofSeconds(30);
+    static final Duration SOON = Patience.seconds(30);
 
     final HeliographGroup group;
     private final Map<String, ConsulServer> consuls;

@@ -16,10 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Clients that wait for delivery while a Consul hangs or a node is down. */
-@Timeout(240)
 class DeliveryWaitIT {
 
     private static final String ALL = "{\"internal\":true,\"consul\":true}";

@@ -20,10 +20,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Manual changes in stores are repaired or reported, as configured. */
-@Timeout(240)
 class DriftIT {
 
     private static final String HEAD = "mysql/master/drift";

@@ -14,6 +14,7 @@ import io.heliograph.it.servers.GreetingServer;
 import io.heliograph.it.servers.HaProxy;
 import io.heliograph.it.servers.PgBouncer;
 import io.heliograph.it.servers.PostgresServer;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -33,15 +34,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Runs the configurations in {@code docs/connect} with a real HAProxy: connections follow the master, and reach only one. */
-@Timeout(300)
 class HaProxyIT {
 
     private static final int FAILOVERS = Integer.getInteger("heliograph.proxy.failovers", 30);
-    private static final Duration SOON = Duration.ofSeconds(30);
-    private static final Duration LIMIT = Duration.ofSeconds(1);
+    private static final Duration SOON = Patience.seconds(30);
+    private static final Duration LIMIT = Patience.seconds(1);
 
     private static GreetingServer db1;
     private static GreetingServer db2;
@@ -247,8 +246,9 @@ class HaProxyIT {
         }
     }
 
+    /** PgBouncer disconnects a client together with the server of its transaction, however short that is. */
     @Test
-    void when_pgbouncer_uses_the_proxy_then_its_clients_stay_connected_during_a_failover() throws Exception {
+    void when_pgbouncer_uses_the_proxy_then_its_idle_clients_stay_connected_during_a_failover() throws Exception {
         try (PostgresServer one = PostgresServer.start();
                 PostgresServer two = PostgresServer.start()) {
             centres.register("pg", one.address());
@@ -258,10 +258,21 @@ class HaProxyIT {
                         .get(0)
                         .replace("port=5432", "port=" + proxy.port() + " dbname=" + databaseOf(one));
                 try (PgBouncer bouncer = PgBouncer.start(configuration, one.user(), one.password());
-                        Connection client = bouncer.connect("orders")) {
-                    assertThat(portOf(client)).isEqualTo(one.port());
+                        Connection idle = bouncer.connect("orders");
+                        Connection busy = bouncer.connect("orders")) {
+                    busy.setAutoCommit(false);
+                    assertThat(portOf(busy)).isEqualTo(one.port());
+                    assertThat(portOf(idle)).isEqualTo(one.port());
+
                     centres.failover("pg", two.address());
-                    await("the new master").atMost(SOON).ignoreExceptions().until(() -> portOf(client) == two.port());
+
+                    await("the end of the transaction").atMost(SOON).until(() -> !busy.isValid(0));
+                    await("the new master").atMost(SOON).ignoreExceptions().until(() -> {
+                        try (Connection next = bouncer.connect("orders")) {
+                            return portOf(next) == two.port();
+                        }
+                    });
+                    assertThat(portOf(idle)).isEqualTo(two.port());
                 }
             }
         }

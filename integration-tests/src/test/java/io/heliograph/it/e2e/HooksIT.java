@@ -11,6 +11,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.PostgresServer;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,11 +26,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The scripts in {@code deploy/hooks}, as failover tools run them. */
-@Timeout(180)
 class HooksIT {
 
     private static final Path HOOKS = Documentation.file("deploy/hooks");
@@ -76,7 +75,8 @@ class HooksIT {
         builder.environment().putAll(environment);
         Process process = builder.start();
         String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor(90, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(Patience.seconds(90).toSeconds(), TimeUnit.SECONDS))
+                .isTrue();
         return new CliResult(process.exitValue(), out, Files.readString(err));
     }
 

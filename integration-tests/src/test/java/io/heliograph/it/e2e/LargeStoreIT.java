@@ -10,8 +10,8 @@ import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.teststores.NodeWithAllStores;
 import io.heliograph.it.teststores.TestStore;
 import io.heliograph.it.teststores.TestStore.BackupEntry;
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -20,11 +20,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Stores that hold more data of other applications than the daemon has memory for. */
 @Tag("long")
-@Timeout(180)
 class LargeStoreIT {
 
     private static final int FOREIGN = 100_000;
@@ -48,7 +46,7 @@ class LargeStoreIT {
 
             for (int round = 0; round < 3; round++) {
                 consul.put("shared/a", "manual");
-                await().atMost(Duration.ofSeconds(30))
+                await().atMost(Patience.seconds(30))
                         .until(() -> consul.get("shared/a").orElse(""), "1"::equals);
             }
             node.put("/v1/clusters/orders?wait=all&timeout=5s", Map.of("master", "127.0.0.21:3306"))
@@ -75,7 +73,7 @@ class LargeStoreIT {
                 for (TestStore store : stores.stores().values()) {
                     store.overwrite(List.of(new BackupEntry(place(store, "mysql/master/a"), "manual", 0)));
                     await(store.name())
-                            .atMost(Duration.ofSeconds(30))
+                            .atMost(Patience.seconds(30))
                             .until(
                                     () -> store.entries("mysql/master/a")
                                             .get("mysql/master/a")

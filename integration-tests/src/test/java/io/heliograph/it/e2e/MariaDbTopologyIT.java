@@ -10,10 +10,12 @@ import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
+import io.heliograph.it.daemon.SharedGroup;
 import io.heliograph.it.servers.Browser;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.testing.Patience;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
@@ -31,14 +33,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three MariaDB servers: the nodes find out who the master is, without any hook. */
-@Timeout(180)
 class MariaDbTopologyIT {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration SOON = Patience.seconds(20);
+
+    @RegisterExtension
+    static final SharedGroup NODES = new SharedGroup(() -> HeliographGroup.builder()
+            .topology(Map.of(
+                    "interval", "1s", "blank-after", "5s", "mysql", MariaDbReplicas.login(MariaDbReplicas.OBSERVER))));
 
     @TempDir
     private Path directory;
@@ -49,17 +55,7 @@ class MariaDbTopologyIT {
     @BeforeEach
     void start() throws Exception {
         databases = MariaDbReplicas.start(3);
-        Path password = Files.writeString(directory.resolve("password"), "observe\n");
-        group = HeliographGroup.builder()
-                .topology(Map.of(
-                        "interval",
-                        "1s",
-                        "blank-after",
-                        "5s",
-                        "mysql",
-                        Map.of("user", "helio", "password-file", password.toString())))
-                .start();
-        group.awaitNewestFormats();
+        group = NODES.get();
         group.awaitLeader()
                 .put("/v1/clusters/orders", Map.of("master", address(1)))
                 .orThrow();
@@ -71,7 +67,6 @@ class MariaDbTopologyIT {
 
     @AfterEach
     void stop() {
-        group.close();
         databases.close();
     }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.NoResponseException;
+import io.heliograph.testing.Patience;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,10 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile. */
-@Timeout(180)
 class MassFailoverIT {
 
     private static final int CLUSTERS = 300;
@@ -63,7 +62,7 @@ class MassFailoverIT {
                     accepted.incrementAndGet();
                 }));
             }
-            await().until(() -> accepted.get() > CLUSTERS / 4);
+            await().atMost(Patience.seconds(10)).until(() -> accepted.get() > CLUSTERS / 4);
             leader.kill9();
             for (Future<?> call : calls) {
                 call.get();

@@ -10,34 +10,16 @@ import io.heliograph.it.servers.MariaDbReplicas;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.yaml.snakeyaml.Yaml;
 
 /** Moves of masters while nodes, servers and connections fail. */
-@Timeout(300)
 class MasterMoveFaultsIT extends MoveFixture {
-
-    private Connection connect(int number) throws SQLException {
-        return DriverManager.getConnection(
-                databases.server(number).jdbcUrl(),
-                databases.server(number).user(),
-                databases.server(number).password());
-    }
-
-    private String ask(int number, String sql) throws SQLException {
-        try (Connection connection = connect(number);
-                Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(sql)) {
-            return result.next() ? result.getString(1) : "";
-        }
-    }
 
     private static void awaitLog(HeliographNode node, int from, String text) {
         await(text)
@@ -275,6 +257,7 @@ class MasterMoveFaultsIT extends MoveFixture {
     /** For example a new node without the section {@code topology}. */
     @Test
     void when_the_leader_has_no_login_for_the_servers_then_another_node_moves_the_master() throws Exception {
+        NODES.discardAfterTest();
         HeliographNode able = group.awaitLeader();
         for (HeliographNode node : group.others(able)) {
             Map<String, Object> configuration = new Yaml().load(Files.readString(node.configFile()));

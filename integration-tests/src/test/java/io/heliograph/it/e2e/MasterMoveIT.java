@@ -8,17 +8,15 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code heliograph cluster switch} with three MariaDB servers, while an application writes. */
-@Timeout(180)
 class MasterMoveIT extends MoveFixture {
 
     private CliResult move(String... arguments) {
@@ -125,6 +123,15 @@ class MasterMoveIT extends MoveFixture {
                         .asText())
                 .contains("semi-synchronous replication is off");
         replicateSemiSynchronously();
+        // a replica counts only if it was started before the nodes saw the master, with five seconds for clocks that
+        // differ
+        await("replicas that have run for a while")
+                .atMost(SOON)
+                .until(() -> Integer.parseInt(
+                                ask(
+                                        3,
+                                        "select variable_value from information_schema.global_status where variable_name = 'UPTIME'"))
+                        > 8);
         await("semi-synchronous replicas").atMost(SOON).untilAsserted(() -> {
             JsonResponse accepted = group.awaitLeader().put("/v1/clusters/orders/watch", automatic);
             assertThat(accepted.status()).as(accepted.toString()).isEqualTo(200);
@@ -138,7 +145,7 @@ class MasterMoveIT extends MoveFixture {
 
             databases.server(1).stop();
 
-            await("the new master").atMost(Duration.ofSeconds(40)).untilAsserted(() -> assertThat(
+            await("the new master").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
                             watch().path("master").asText())
                     .as(() -> group.awaitLeader().log())
                     .isEqualTo(address(2)));

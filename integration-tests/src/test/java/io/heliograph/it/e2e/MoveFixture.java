@@ -7,22 +7,40 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
+import io.heliograph.it.daemon.SharedGroup;
 import io.heliograph.it.servers.MariaDbReplicas;
-import java.nio.file.Files;
+import io.heliograph.testing.Patience;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three MariaDB servers, whose master three nodes can move. Numbers begin with 1, the first master. */
 abstract class MoveFixture {
 
-    static final Duration SOON = Duration.ofSeconds(30);
+    static final Duration SOON = Patience.seconds(30);
+
+    @RegisterExtension
+    static final SharedGroup NODES = new SharedGroup(() -> HeliographGroup.builder()
+            .topology(Map.of(
+                    "interval",
+                    "1s",
+                    "mysql",
+                    MariaDbReplicas.login(MariaDbReplicas.OBSERVER),
+                    "clusters",
+                    Map.of("orders", Map.of("moves", MariaDbReplicas.login(MariaDbReplicas.MOVER))),
+                    "replication",
+                    MariaDbReplicas.replicationLogin())));
 
     @TempDir
     Path directory;
@@ -37,25 +55,7 @@ abstract class MoveFixture {
             databases.createMover(i);
         }
         databases.createApplication();
-        Path password = Files.writeString(directory.resolve("password"), MariaDbReplicas.PASSWORD + "\n");
-        Path replication = Files.writeString(
-                directory.resolve("replication"), databases.server(1).password() + "\n");
-        group = HeliographGroup.builder()
-                .topology(Map.of(
-                        "interval",
-                        "1s",
-                        "mysql",
-                        Map.of("user", MariaDbReplicas.OBSERVER, "password-file", password.toString()),
-                        "clusters",
-                        Map.of(
-                                "orders",
-                                Map.of(
-                                        "moves",
-                                        Map.of("user", MariaDbReplicas.MOVER, "password-file", password.toString()))),
-                        "replication",
-                        Map.of("user", databases.server(1).user(), "password-file", replication.toString())))
-                .start();
-        group.awaitNewestFormats();
+        group = NODES.get();
         group.awaitLeader()
                 .put("/v1/clusters/orders", Map.of("master", address(1)))
                 .orThrow();
@@ -66,7 +66,6 @@ abstract class MoveFixture {
 
     @AfterEach
     void stop() {
-        group.close();
         databases.close();
     }
 
@@ -76,6 +75,21 @@ abstract class MoveFixture {
 
     List<String> addresses() {
         return IntStream.rangeClosed(1, 3).mapToObj(this::address).toList();
+    }
+
+    Connection connect(int number) throws SQLException {
+        return DriverManager.getConnection(
+                databases.server(number).jdbcUrl(),
+                databases.server(number).user(),
+                databases.server(number).password());
+    }
+
+    String ask(int number, String sql) throws SQLException {
+        try (Connection connection = connect(number);
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(sql)) {
+            return result.next() ? result.getString(1) : "";
+        }
     }
 
     WritingApplication application() throws SQLException {

@@ -9,6 +9,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -22,15 +23,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves of masters with three MySQL 9 servers. */
 @Tag("long")
-@Timeout(300)
 class MySqlMoveIT {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Patience.seconds(30);
 
     @TempDir
     private Path directory;
@@ -72,7 +71,7 @@ class MySqlMoveIT {
             CompletableFuture<JsonResponse> moving =
                     CompletableFuture.supplyAsync(() -> leader.post("/v1/clusters/orders/switch", Map.of("to", to)));
             await(statement)
-                    .atMost(Duration.ofSeconds(10))
+                    .atMost(Patience.seconds(10))
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(1))
                     .untilAsserted(() -> assertThat(leader.log().substring(before))

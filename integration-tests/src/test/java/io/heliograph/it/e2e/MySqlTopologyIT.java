@@ -8,6 +8,7 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -16,15 +17,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three MySQL 9 servers, over TLS. */
 @Tag("long")
-@Timeout(180)
 class MySqlTopologyIT {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration SOON = Patience.seconds(20);
 
     @TempDir
     private Path directory;

@@ -11,6 +11,7 @@ import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.Browser;
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,10 +34,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The status page in a real browser, served by three nodes, one of them with a Consul. */
-@Timeout(120)
 class PageIT {
 
     private static final String HOSTILE = "<img src=x onerror=document.title='taken'> \u202e \u001b[31m";
@@ -458,7 +457,7 @@ class PageIT {
         browser.requests();
         // the page normally polls every five seconds; a wrong token sent that often would block the address
         List<String> sent = new ArrayList<>();
-        await().during(Duration.ofSeconds(6)).atMost(Duration.ofSeconds(10)).until(() -> {
+        await().during(Duration.ofSeconds(6)).atMost(Patience.seconds(10)).until(() -> {
             sent.addAll(browser.requests());
             return sent.isEmpty();
         });

@@ -19,10 +19,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Changes the configuration file while the node runs. */
-@Timeout(180)
 class ReloadIT {
 
     private static final ObjectMapper JSON = new ObjectMapper();

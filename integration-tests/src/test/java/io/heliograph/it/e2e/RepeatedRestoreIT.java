@@ -7,19 +7,17 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.teststores.NodeWithAllStores;
 import io.heliograph.it.teststores.TestStore;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two groups, one after the other, start from the same snapshot and write to the same stores. */
 @Tag("long")
-@Timeout(180)
 class RepeatedRestoreIT {
 
     private static final String OLD = "127.0.0.21:3306";
@@ -97,7 +95,7 @@ class RepeatedRestoreIT {
         String head = "mysql/master/" + alias;
         for (TestStore store : stores.stores().values()) {
             await(store.name() + " " + alias)
-                    .atMost(Duration.ofSeconds(20))
+                    .atMost(Patience.seconds(20))
                     .ignoreExceptions()
                     .until(() -> store.entries(head).get(head).value(), master::equals);
         }

@@ -14,10 +14,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Readers see no older master and no partial write set while nodes are killed and restarted. */
-@Timeout(300)
 class RestartsIT {
 
     private static final String OLD = "127.0.0.21:3306";

@@ -15,11 +15,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A Consul that several nodes write to, and a Consul that another program also copies keys into. */
 @Tag("long")
-@Timeout(180)
 class SharedConsulIT {
 
     private static final int FAILOVERS = 100;

@@ -23,11 +23,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Starts groups of one and five nodes, and checks starts that must fail with an exit code and a one-line message. */
 @Tag("long")
-@Timeout(240)
 class StartIT {
 
     /** Reads the configuration, which {@link HeliographGroup} writes as JSON, a subset of YAML. */

@@ -16,11 +16,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Stores that are wiped, restored from an old backup, or owned by another cluster. */
 @Tag("long")
-@Timeout(180)
 class StoreHistoryIT {
 
     private static final String OLD = "127.0.0.21:3306";

@@ -19,12 +19,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** A Consul or ZooKeeper that loses two of three servers does not delay the other store or the API. */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(180)
 class StoreQuorumLossIT {
 
     private final ConsulCluster consul = ConsulCluster.start("quorum", 3);

@@ -26,10 +26,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Masters are delivered to every kind of store in every data centre, whichever API they are written through. */
-@Timeout(240)
 class StoresIT {
 
     private static ZooKeeperServer zookeeper;

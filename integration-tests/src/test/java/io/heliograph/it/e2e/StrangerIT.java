@@ -19,6 +19,7 @@ import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.atomix.membership.JoinProcedure;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
 import io.heliograph.raft.net.MemberNetwork;
+import io.heliograph.testing.Patience;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,11 +48,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that should not change or see anything. Each is rejected, a log line says so, and the group continues to work. */
-@Timeout(180)
 class StrangerIT {
 
     private static final String MASTER = "127.0.0.61:3306";
@@ -119,7 +118,7 @@ class StrangerIT {
 
     private static byte[] send(MemberNetwork from, String to, String subject, String body) throws Exception {
         return from.send(to, subject, body.getBytes(StandardCharsets.UTF_8), TIMEOUT)
-                .get(20, TimeUnit.SECONDS);
+                .get(Patience.seconds(20).toSeconds(), TimeUnit.SECONDS);
     }
 
     /**

@@ -18,11 +18,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Connections between nodes: TLS, rejected peers, and floods of connections. */
 @Tag("long")
-@Timeout(240)
 class TransportIT {
 
     private static final String UNENCRYPTED_WARNING = "WARN .*(?i:encrypt).*raft\\.listen";

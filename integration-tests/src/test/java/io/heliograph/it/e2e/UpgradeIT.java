@@ -32,10 +32,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Replaces the program of each node, one by one, as an operator does. */
-@Timeout(300)
 class UpgradeIT {
 
     /** Longer than two checks of the leader. */

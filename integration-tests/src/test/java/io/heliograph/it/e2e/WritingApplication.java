@@ -3,6 +3,7 @@ package io.heliograph.it.e2e;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.testing.Patience;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -89,7 +90,7 @@ final class WritingApplication implements AutoCloseable {
     void awaitWrites(int count) {
         int before = acknowledged().size();
         await(count + " writes")
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Patience.seconds(20))
                 .until(() -> acknowledged().size() >= before + count);
     }
 

@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -11,7 +12,7 @@ import java.util.stream.Stream;
 
 /** Runs short system commands, each with a timeout. */
 public final class Commands {
-    private static final int TIMEOUT_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = Patience.seconds(60).toSeconds();
     private static final int LAST_LINES = 30;
     private static final List<String> RESET_HANG_UP = List.of("env", "--default-signal=HUP");
     private static final boolean RESETS_SIGNALS = canResetSignals();

@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -8,7 +9,7 @@ import org.awaitility.Awaitility;
 
 /** Several Consul servers of one datacenter, on loopback. */
 public final class ConsulCluster implements AutoCloseable {
-    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration ELECTION_TIMEOUT = Patience.seconds(60);
 
     private final List<ConsulServer> servers;
 

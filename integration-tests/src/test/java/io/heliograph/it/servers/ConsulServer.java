@@ -2,6 +2,7 @@ package io.heliograph.it.servers;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -35,7 +36,7 @@ public final class ConsulServer extends RealServer {
     private static final String IMAGE = "hashicorp/consul:1.20";
     private static final String LOOPBACK = "127.0.0.1";
     private static final int CONTAINER_PORT = 8500;
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Patience.seconds(10);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final String address;
@@ -43,7 +44,7 @@ public final class ConsulServer extends RealServer {
     private final int dnsPort;
     private final String token;
     private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(3)).build();
+            HttpClient.newBuilder().connectTimeout(Patience.seconds(3)).build();
 
     private ConsulServer(ServerHost host, String address, int httpPort, int dnsPort, String token) {
         super("consul", host);

@@ -1,11 +1,16 @@
 package io.heliograph.it.servers;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** MariaDB servers that replicate from the first one. Their user {@value #OBSERVER} may see that. Numbers begin with 1. */
 public final class MariaDbReplicas implements AutoCloseable {
@@ -25,6 +30,29 @@ public final class MariaDbReplicas implements AutoCloseable {
             replicas.add();
         }
         return replicas;
+    }
+
+    /** A login in the configuration of a node, for one of the users of this class. */
+    public static Map<String, String> login(String user) {
+        return login(user, PASSWORD);
+    }
+
+    /** The same for a user who may replicate. */
+    public static Map<String, String> replicationLogin() {
+        return login(Databases.USER, Databases.PASSWORD);
+    }
+
+    private static Map<String, String> login(String user, String password) {
+        Path file = TestDirectory.create("login").path().resolve("password");
+        try {
+            return Map.of(
+                    "user",
+                    user,
+                    "password-file",
+                    Files.writeString(file, password + "\n").toString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Starts one more replica of the first server. */

@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -7,7 +8,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import org.awaitility.Awaitility;
@@ -56,7 +56,7 @@ public final class PgBouncer implements AutoCloseable {
     /** Waits until the server behind it accepts the login. */
     public Connection connect(String database) {
         return Awaitility.await("PgBouncer: " + process.lastLines())
-                .atMost(Duration.ofSeconds(20))
+                .atMost(Patience.seconds(20))
                 .ignoreExceptionsInstanceOf(SQLException.class)
                 .until(
                         () -> DriverManager.getConnection(

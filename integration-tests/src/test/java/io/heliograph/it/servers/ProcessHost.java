@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,7 +18,7 @@ public final class ProcessHost implements ServerHost {
     /** Stopped, zombie, or dead; a child stays a zombie while its parent is stopped. */
     private static final Set<String> NOT_RUNNING = Set.of("T", "Z", "X");
 
-    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration EXIT_TIMEOUT = Patience.seconds(60);
 
     private final TestDirectory directory;
     private final List<String> command;

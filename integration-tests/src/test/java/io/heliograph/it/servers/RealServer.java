@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -7,7 +8,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /** A real server for one test class, which can be killed, restarted and paused. */
 public abstract sealed class RealServer implements AutoCloseable
         permits ConsulServer, ZooKeeperServer, MariaDbServer, MySqlServer, PostgresServer {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration START_TIMEOUT = Patience.seconds(90);
 
     private final String name;
     private final ServerHost host;

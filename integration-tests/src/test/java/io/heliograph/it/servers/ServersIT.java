@@ -3,24 +3,22 @@ package io.heliograph.it.servers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests the test servers: each starts, keeps its data after a kill, and hangs while paused. */
 @Tag("long")
-@Timeout(180)
 class ServersIT {
     @Test
     void consul_keeps_a_value_over_pause_and_kill() {
@@ -59,7 +57,7 @@ class ServersIT {
             zookeeper.resume();
             zookeeper.restart();
 
-            Awaitility.await().atMost(Duration.ofSeconds(30)).ignoreExceptions().untilAsserted(() -> assertThat(
+            Awaitility.await().atMost(Patience.seconds(30)).ignoreExceptions().untilAsserted(() -> assertThat(
                             client.getData().forPath("/a"))
                     .asString()
                     .isEqualTo("one"));

@@ -20,6 +20,7 @@ import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,12 +34,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** Three Consul servers, of which the leader, a follower, or the quorum is down. */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(180)
 class ConsulQuorumIT {
 
     /** Shorter than the seven seconds for which Consul holds a request while it has no leader. */
@@ -47,7 +46,7 @@ class ConsulQuorumIT {
     /** Longer than that, so that Consul responds with an error. */
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(15);
 
-    private static final Duration RECOVERY = Duration.ofSeconds(60);
+    private static final Duration RECOVERY = Patience.seconds(60);
 
     /** As docs/connect/haproxy-consul.md recommends. */
     private static final String ONLY_CURRENT_DNS = "dns_config { allow_stale = false }";

@@ -22,14 +22,12 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Breaks connections after a certain number of bytes: while connecting, during the login, and during a write. The
  * result must not be {@code Rejected}, because the daemon would park a valid write set.
  */
 @Tag("long")
-@Timeout(600)
 class CutAtAnyByteIT {
 
     /**

@@ -13,6 +13,7 @@ import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -26,14 +27,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Observing database servers over TLS. */
 @Tag("long")
-@Timeout(120)
 class DatabaseTlsIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Patience.seconds(5);
 
     private static Certificates ca;
     private static Certificates otherCa;

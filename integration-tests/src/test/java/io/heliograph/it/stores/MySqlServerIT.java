@@ -6,7 +6,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 @Tag("long")
 class MySqlServerIT extends SqlServerContract {
@@ -46,7 +45,6 @@ class MySqlServerIT extends SqlServerContract {
 
     @Override
     @Test
-    @Timeout(240)
     void when_a_connection_vanishes_during_a_transaction_then_its_locks_are_released_soon() {
         super.when_a_connection_vanishes_during_a_transaction_then_its_locks_are_released_soon();
     }

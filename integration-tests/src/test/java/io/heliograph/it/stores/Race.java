@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
+import io.heliograph.testing.Patience;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +61,8 @@ final class Race {
         } finally {
             stopped.set(true);
             threads.shutdownNow();
-            assertThat(threads.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(threads.awaitTermination(Patience.seconds(30).toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
         }
     }
 

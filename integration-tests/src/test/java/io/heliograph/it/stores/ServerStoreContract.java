@@ -12,6 +12,7 @@ import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -36,7 +37,7 @@ abstract class ServerStoreContract extends StoreAdapterContract {
     private static final Duration MAX_DURATION = TIMEOUT.multipliedBy(4).plusSeconds(1);
 
     /** Time within which writes must succeed after a server is up again. */
-    static final Duration RECOVERY = Duration.ofSeconds(40);
+    static final Duration RECOVERY = Patience.seconds(40);
 
     private static final Set<StoreResult.Type> CONFIRMED =
             EnumSet.of(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT);

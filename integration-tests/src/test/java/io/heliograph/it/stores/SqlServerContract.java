@@ -16,6 +16,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.net.URI;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,11 +31,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests with the documented user and table while an administrator changes the server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(120)
 abstract class SqlServerContract {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -231,8 +230,8 @@ abstract class SqlServerContract {
             stopped.set(true);
             threads.shutdown();
         }
-        Awaitility.await()
-                .untilAsserted(() -> assertThat(admin().number(countSessions())).isZero());
+        Awaitility.await().atMost(Patience.seconds(10)).untilAsserted(() -> assertThat(admin().number(countSessions()))
+                .isZero());
     }
 
     private static void use(StoreAdapter store, boolean writes, AtomicBoolean stopped) {

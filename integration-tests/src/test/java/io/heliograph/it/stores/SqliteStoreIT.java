@@ -11,6 +11,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +24,7 @@ class SqliteStoreIT extends StoreAdapterContract {
     /** Each call takes this long while the file cannot be opened. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration RECOVERY = Duration.ofSeconds(20);
+    private static final Duration RECOVERY = Patience.seconds(20);
 
     private final TestDirectory directory = TestDirectory.create("sqlite");
     private final String url = "jdbc:sqlite:" + directory.path().resolve("store.db");

@@ -9,6 +9,7 @@ import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -35,7 +36,7 @@ final class SteadyWrites implements AutoCloseable {
     static final Set<StoreResult.Type> UNCONFIRMED =
             EnumSet.of(StoreResult.Type.UNAVAILABLE, StoreResult.Type.INDETERMINATE);
 
-    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
+    private static final Duration MAX_WAIT = Patience.seconds(60);
 
     private final StoreAdapter writer;
     private final StoreAdapter reader;

@@ -15,6 +15,7 @@ import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,15 +25,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** Tests for all adapters. The tests share one store; each has its own keys. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(120)
 abstract class StoreAdapterContract {
 
     /** Timeout of adapters whose store works, on a machine that may be busy. */
-    static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+    static final Duration LONG_TIMEOUT = Patience.seconds(20);
 
     static final StoreResult DELIVERED = new StoreResult.Delivered();
     static final StoreResult CURRENT = new StoreResult.AlreadyCurrent();
@@ -300,7 +299,7 @@ abstract class StoreAdapterContract {
     /** Retries like the daemon: some servers close the connection when a request is too large. */
     private List<StoreResult.Type> deliverWhenReachable(List<WriteSet> batch) {
         List<StoreResult.Type> types = new ArrayList<>();
-        await().atMost(Duration.ofSeconds(30)).until(() -> {
+        await().atMost(Patience.seconds(30)).until(() -> {
             types.clear();
             store.deliver(batch).forEach(result -> types.add(result.type()));
             return !types.contains(StoreResult.Type.UNAVAILABLE) && !types.contains(StoreResult.Type.INDETERMINATE);

@@ -16,6 +16,7 @@ import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -33,15 +34,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** Logins, and the ACLs of new nodes. Each test has its own path. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(120)
 class ZooKeeperAccessIT {
 
     private static final Owner OWNER = new Owner("orders");
-    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration LONG_TIMEOUT = Patience.seconds(20);
     private static final String LOGIN = "helio:s3cret";
     private static final AtomicInteger TESTS = new AtomicInteger();
 

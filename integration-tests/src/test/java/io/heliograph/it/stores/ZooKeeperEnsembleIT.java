@@ -13,6 +13,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -26,12 +27,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** An ensemble of three servers, some of which are down. */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(180)
 class ZooKeeperEnsembleIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -39,7 +38,7 @@ class ZooKeeperEnsembleIT {
     /** Includes connecting, and the rounds of one batch. */
     private static final Duration MAX_DURATION = TIMEOUT.multipliedBy(4).plusSeconds(1);
 
-    private static final Duration RECOVERY = Duration.ofSeconds(60);
+    private static final Duration RECOVERY = Patience.seconds(60);
 
     private static final Set<StoreResult.Type> CONFIRMED =
             EnumSet.of(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT);

@@ -15,6 +15,7 @@ import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,14 +27,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.Timeout;
 
 /** TLS to a server that requires client certificates. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Timeout(120)
 class ZooKeeperTlsIT {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Patience.seconds(5);
 
     /** Timeout for connections that must fail. */
     private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
@@ -86,7 +85,7 @@ class ZooKeeperTlsIT {
             assertThat(plain.deliver(List.of(cluster("good/b", 1)))).containsExactly(new StoreResult.Delivered());
 
             server.restart();
-            Awaitility.await().atMost(Duration.ofSeconds(40)).untilAsserted(() -> assertThat(
+            Awaitility.await().atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
                             store.deliver(List.of(cluster("good/a", 2))).get(0).type())
                     .isIn(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT));
         }

@@ -3,6 +3,7 @@ package io.heliograph.it.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
@@ -45,9 +46,7 @@ public final class KeyWatcher implements AutoCloseable {
     public static KeyWatcher watch(ConsulServer consul, String alias) {
         String head = "mysql/master/" + alias;
         KeyWatcher watcher = watch(consul.url(), head, new ConsulReader(consul, head));
-        Awaitility.await("first read of " + head)
-                .atMost(Duration.ofSeconds(20))
-                .until(() -> watcher.checker.reads() > 0);
+        Awaitility.await("first read of " + head).atMost(Patience.seconds(20)).until(() -> watcher.checker.reads() > 0);
         return watcher;
     }
 

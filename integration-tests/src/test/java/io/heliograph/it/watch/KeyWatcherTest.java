@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.it.servers.ConsulServer.Stored;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -13,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class KeyWatcherTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Patience.seconds(10);
     private static final String HEAD = "mysql/master/main";
 
     private final BlockingQueue<Map<String, Stored>> views = new LinkedBlockingQueue<>();

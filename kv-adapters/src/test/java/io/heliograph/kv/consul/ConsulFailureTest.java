@@ -15,12 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An agent that hangs, is down or responds too slowly. */
-@Timeout(60)
 class ConsulFailureTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(1500);

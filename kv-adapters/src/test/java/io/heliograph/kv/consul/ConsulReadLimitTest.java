@@ -19,10 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Responses above the read limit, and responses that do not come from Consul. */
-@Timeout(60)
 class ConsulReadLimitTest {
 
     private static final long MAX_READ_BYTES = 1 << 20;

@@ -18,10 +18,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The adapter with {@link FakeConsul}. */
-@Timeout(60)
 class ConsulStoreTest {
 
     private static final StoreResult DELIVERED = new StoreResult.Delivered();

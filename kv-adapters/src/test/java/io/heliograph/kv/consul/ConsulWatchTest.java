@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.heliograph.kv.Owner;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -75,11 +76,11 @@ class ConsulWatchTest {
         watch.wrote(500);
         responses.addAll(List.of(new Response(0, 400), new Response(1_100, 500), new Response(1_100, 500)));
         watch.watch(List.of("mysql"), changed::add);
-        await().atMost(Duration.ofSeconds(20)).until(responses::isEmpty);
-        await().during(Duration.ofSeconds(2)).atMost(Duration.ofSeconds(5)).until(changed::isEmpty);
+        await().atMost(Patience.seconds(20)).until(responses::isEmpty);
+        await().during(Duration.ofSeconds(2)).atMost(Patience.seconds(5)).until(changed::isEmpty);
 
         responses.add(new Response(0, 500)); // restored: Consul ends the query at once
-        await().atMost(Duration.ofSeconds(20)).until(() -> !changed.isEmpty());
+        await().atMost(Patience.seconds(20)).until(() -> !changed.isEmpty());
         assertThat(changed).containsExactly("mysql");
     }
 }

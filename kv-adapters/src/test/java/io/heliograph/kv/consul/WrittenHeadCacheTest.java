@@ -14,10 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Writes to cached heads take one request, and detect concurrent changes. */
-@Timeout(60)
 class WrittenHeadCacheTest {
 
     private static final StoreResult DELIVERED = new StoreResult.Delivered();

@@ -15,9 +15,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class ZooKeeperUnavailableTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(300);

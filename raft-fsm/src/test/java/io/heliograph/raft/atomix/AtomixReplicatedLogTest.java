@@ -16,6 +16,7 @@ import io.heliograph.raft.RequestFailedException;
 import io.heliograph.raft.atomix.log.DurableLog;
 import io.heliograph.raft.atomix.log.RaftDirectory;
 import io.heliograph.raft.atomix.log.VoteRecord;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -173,11 +174,13 @@ class AtomixReplicatedLogTest {
             CountDownLatch applying = group.recorders.get(leader).block();
             CompletableFuture<CommitOutcome> outcome =
                     group.logs.get(follower).append(new byte[] {'x'}, Duration.ofSeconds(5));
-            assertThat(applying.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(applying.await(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
 
             group.stop(leader);
 
-            assertThat(outcome.get(10, TimeUnit.SECONDS)).isInstanceOf(Unknown.class);
+            assertThat(outcome.get(Patience.seconds(10).toSeconds(), TimeUnit.SECONDS))
+                    .isInstanceOf(Unknown.class);
             awaitCommands(group, follower, List.of("before", "x"));
         }
     }

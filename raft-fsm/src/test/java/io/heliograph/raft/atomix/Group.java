@@ -16,6 +16,7 @@ import io.heliograph.raft.atomix.log.RaftDirectory;
 import io.heliograph.raft.atomix.log.VoteRecord;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
+import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -43,7 +44,7 @@ public final class Group implements AutoCloseable {
 
     public static final NodeIdentity.Group GROUP = new NodeIdentity.Group(1, 7);
     public static final byte[] BARRIER = new byte[0];
-    public static final Duration PATIENCE = Duration.ofSeconds(20);
+    public static final Duration PATIENCE = Patience.seconds(20);
 
     /** Keeps every command in order. */
     public static final class Recorder implements RaftStateMachine {

@@ -14,6 +14,7 @@ import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.NotBootstrappedException;
 import io.heliograph.raft.RaftRole;
 import io.heliograph.raft.net.MemberNetwork;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 class MembersTest {
 
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration LIMIT = Patience.seconds(5);
 
     @TempDir
     Path directory;

@@ -2,6 +2,7 @@ package io.heliograph.raft.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.net.HostPort;
 import java.net.InetAddress;
@@ -159,7 +160,11 @@ class MemberNetworkTest {
                 assertThat(result(Net.who(a, "b"))).isEqualTo("b");
             }
 
-            assertThat(hung).noneMatch(CompletableFuture::isDone);
+            // a later request overtakes one that waits; on a busy machine, those above have had their timeout by now
+            await().atMost(Net.PATIENCE).until(() -> {
+                CompletableFuture<String> before = Net.who(a, "hung");
+                return result(Net.who(a, "b")).equals("b") && !before.isDone();
+            });
             for (CompletableFuture<String> waiting : hung) {
                 assertThatThrownBy(() -> result(waiting)).hasMessageContaining("hung.example.org");
             }

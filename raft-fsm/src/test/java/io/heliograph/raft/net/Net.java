@@ -1,6 +1,7 @@
 package io.heliograph.raft.net;
 
 import io.heliograph.raft.TestPorts;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -11,10 +12,10 @@ import java.util.concurrent.CompletableFuture;
 final class Net {
 
     /** For one request. */
-    static final Duration TIMEOUT = Duration.ofSeconds(5);
+    static final Duration TIMEOUT = Patience.seconds(5);
 
     /** For a test to wait until it fails. */
-    static final Duration PATIENCE = Duration.ofSeconds(20);
+    static final Duration PATIENCE = Patience.seconds(20);
 
     private Net() {}
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.testing.Patience;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.awaitility.Awaitility;
@@ -34,7 +35,8 @@ class ProgressTest {
     @Test
     void when_standard_error_is_a_terminal_then_the_timer_counts() {
         try (Progress progress = new Progress(err, true, "waiting")) {
-            Awaitility.await().untilAsserted(() -> assertThat(shown.toString()).contains("waiting … 1 s"));
+            Awaitility.await().atMost(Patience.seconds(10)).untilAsserted(() -> assertThat(shown.toString())
+                    .contains("waiting … 1 s"));
         }
         assertThat(shown.toString()).endsWith("\r\u001b[K");
     }

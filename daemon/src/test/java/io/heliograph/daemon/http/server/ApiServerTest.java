@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -75,7 +76,7 @@ class ApiServerTest {
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port);
                 Socket socket = new Socket("127.0.0.1", port)) {
             server.serve(new Router());
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout((int) Patience.seconds(20).toMillis());
             socket.getOutputStream()
                     .write("POST /x HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\n"
                             .getBytes(StandardCharsets.US_ASCII));
@@ -117,7 +118,7 @@ class ApiServerTest {
             }
             assertThat(new Client(port).get("/x").body()).isEqualTo("here");
             for (Socket each : slow) {
-                each.setSoTimeout(20_000);
+                each.setSoTimeout((int) Patience.seconds(20).toMillis());
                 write(each, "llo");
                 assertThat(new String(each.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                         .startsWith("HTTP/1.1 200")
@@ -142,20 +143,20 @@ class ApiServerTest {
                     .add("POST", "/x", request -> ApiResponse.text(200, "here"))
                     .addSlow("POST", "/ask/{alias}", RouteAccess.WRITE, request -> {
                         waiting.incrementAndGet();
-                        await().until(() -> answered.getCount() == 0);
+                        await().atMost(Patience.seconds(10)).until(() -> answered.getCount() == 0);
                         return CompletableFuture.completedFuture(ApiResponse.text(200, "asked"));
                     }));
             for (int i = 0; i < 100; i++) {
                 slow.add(new Socket("127.0.0.1", port));
                 write(slow.get(i), "POST /ask/c" + i + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
             }
-            await().until(() -> waiting.get() == slow.size());
+            await().atMost(Patience.seconds(10)).until(() -> waiting.get() == slow.size());
             assertThat(new Client(port).call("POST", "/x", "").body()).isEqualTo("here");
             assertThat(new Client(port).call("POST", "/ask/c7", "").detail())
                     .contains("another request of yours asks the servers");
             answered.countDown();
             for (Socket each : slow) {
-                each.setSoTimeout(20_000);
+                each.setSoTimeout((int) Patience.seconds(20).toMillis());
                 assertThat(new String(each.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                         .endsWith("asked");
             }
@@ -242,7 +243,7 @@ class ApiServerTest {
     /** Reads a response that ends with "here". */
     private static String response(Socket socket) throws IOException {
         StringBuilder response = new StringBuilder();
-        socket.setSoTimeout(10_000);
+        socket.setSoTimeout((int) Patience.seconds(10).toMillis());
         while (!response.toString().endsWith("here")) {
             response.append((char) socket.getInputStream().read());
         }
@@ -260,7 +261,7 @@ class ApiServerTest {
                     .add("GET", "/list", request -> request.largeResponse(() -> ApiResponse.text(200, list)))
                     .add("GET", "/x", request -> ApiResponse.text(200, "here")));
             Client client = new Client(port);
-            await().atMost(Duration.ofSeconds(10)).until(() -> {
+            await().atMost(Patience.seconds(10)).until(() -> {
                 // the server closes it soon, on a slow machine before the next request
                 silent.add(new Socket("127.0.0.1", port));
                 write(silent.get(silent.size() - 1), "GET /list HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -271,8 +272,7 @@ class ApiServerTest {
             for (Socket each : silent) {
                 each.close();
             }
-            await().atMost(Duration.ofSeconds(10))
-                    .until(() -> client.get("/list").status() == 200);
+            await().atMost(Patience.seconds(10)).until(() -> client.get("/list").status() == 200);
         }
     }
 
@@ -291,7 +291,7 @@ class ApiServerTest {
                             "/x",
                             new RouteAccess(null, true, 3),
                             request -> ApiResponse.text(200, request.body())));
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout((int) Patience.seconds(10).toMillis());
             write(socket, "POST /x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n");
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 413")

@@ -14,6 +14,7 @@ import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -41,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The HTTP server with TLS. Its certificate is for 127.0.0.1, and signed by a test CA. */
 class HttpsConnectorTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
     private static final Path FILES = Path.of("src", "test", "resources", "tls");
     private static final Path CERTIFICATE = FILES.resolve("node.pem");
     private static final Path KEY = FILES.resolve("node.key");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,8 +44,8 @@ class LargeResponseLimiterTest {
                 return built.join();
             })));
         }
-        await().atMost(Duration.ofSeconds(10)).until(started::get, count -> count == LargeResponseLimiter.MAX_BUILDING);
-        await().atMost(Duration.ofSeconds(10)).until(() -> isRejected(limiter));
+        await().atMost(Patience.seconds(10)).until(started::get, count -> count == LargeResponseLimiter.MAX_BUILDING);
+        await().atMost(Patience.seconds(10)).until(() -> isRejected(limiter));
         assertThat(started).hasValue(LargeResponseLimiter.MAX_BUILDING);
 
         built.complete(RESPONSE);
@@ -78,7 +79,7 @@ class LargeResponseLimiterTest {
                 return built.join();
             }));
         }
-        await().atMost(Duration.ofSeconds(10)).until(started::get, count -> count == LargeResponseLimiter.MAX_BUILDING);
+        await().atMost(Patience.seconds(10)).until(started::get, count -> count == LargeResponseLimiter.MAX_BUILDING);
         assertThatExceptionOfType(HttpProblem.class)
                 .isThrownBy(() -> limiter.build(() -> RESPONSE))
                 .withMessageContaining("too many requests");

@@ -12,6 +12,7 @@ import io.heliograph.daemon.config.Problem;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -271,7 +272,7 @@ class ProblemKindTest {
             for (int i = 1; i < STREAMS; i++) {
                 Socket socket = new Socket("127.0.0.1", node.port());
                 streams.add(socket);
-                socket.setSoTimeout(20_000);
+                socket.setSoTimeout((int) Patience.seconds(20).toMillis());
                 socket.getOutputStream().write(bytes("GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n"));
                 assertThat(socket.getInputStream().readNBytes(12)).isEqualTo(bytes("HTTP/1.1 200"));
             }
@@ -290,7 +291,7 @@ class ProblemKindTest {
     /** Sends raw bytes and reads one response. */
     private static Response raw(int port, String request) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port)) {
-            socket.setSoTimeout(20_000);
+            socket.setSoTimeout((int) Patience.seconds(20).toMillis());
             socket.getOutputStream().write(bytes(request));
             InputStream in = socket.getInputStream();
             StringBuilder head = new StringBuilder();

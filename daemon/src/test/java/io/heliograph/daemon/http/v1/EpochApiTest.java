@@ -12,6 +12,7 @@ import io.heliograph.daemon.http.Trio;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +44,7 @@ class EpochApiTest {
         node.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
         node.store.write(new WriteSet(Revision.of(6, 99), List.of(new Entry(KEY, "old:1"))));
         node.client.call("POST", "/v1/clusters/a/failover", "{\"master\":\"db2:3306\"}");
-        await().atMost(Duration.ofSeconds(10)).until(() -> node.client
+        await().atMost(Patience.seconds(10)).until(() -> node.client
                 .get("/v1/epoch")
                 .json()
                 .path("stores")
@@ -59,7 +60,7 @@ class EpochApiTest {
 
         assertThat(raised.status()).isEqualTo(200);
         assertThat(raised.json().path("changed").asBoolean()).isTrue();
-        await().atMost(Duration.ofSeconds(10))
+        await().atMost(Patience.seconds(10))
                 .until(() -> node.store.sets().get(KEY).entries().get(0).value().equals("db2:3306"));
         assertThat(node.client.get("/v1/node").json().path("epoch").asLong()).isEqualTo(7);
     }
@@ -89,7 +90,7 @@ class EpochApiTest {
             trio.dc1.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
             trio.dc3.store.failReads(false);
             trio.dc3.store.respondWith(FakeStore::write);
-            await().atMost(Duration.ofSeconds(10)).until(() -> trio.dc3
+            await().atMost(Patience.seconds(10)).until(() -> trio.dc3
                     .store
                     .sets()
                     .get(KEY)
@@ -117,7 +118,7 @@ class EpochApiTest {
     void when_a_store_belongs_to_another_cluster_then_it_is_parked_until_it_is_adopted() {
         node.store.setOwner("billing");
         node.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
-        await().atMost(Duration.ofSeconds(10))
+        await().atMost(Patience.seconds(10))
                 .until(() -> internal().path("state").asText().equals("parked"));
         assertThat(internal().path("lastError").asText()).contains("'billing'").contains("heliograph adopt");
         assertThat(node.client
@@ -132,7 +133,7 @@ class EpochApiTest {
         assertThat(node.client.call("POST", "/v1/stores/internal/adopt", "").status())
                 .isEqualTo(200);
 
-        await().atMost(Duration.ofSeconds(10))
+        await().atMost(Patience.seconds(10))
                 .until(() -> internal().path("state").asText().equals("up"));
         assertThat(node.store.sets()).containsKey(KEY);
     }

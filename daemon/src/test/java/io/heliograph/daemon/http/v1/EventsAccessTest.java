@@ -9,6 +9,7 @@ import io.heliograph.daemon.auth.SecretHash;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Event streams end when their token changes. */
 class EventsAccessTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
     private static final Token ALICE = new Token(Role.ADMIN, SecretHash.ofGenerated("secret"));
     private static final Token BOB = new Token(Role.READ, SecretHash.ofGenerated("secret"));
 

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.kv.StoreResult.Unavailable;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** {@code GET /v1/events}, read from a socket. */
 class EventsApiTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private TestNode node;
@@ -136,7 +137,7 @@ class EventsApiTest {
             new Reader().reading();
         }
         // wait until all are open: an earlier request could still get a stream
-        await().atMost(Duration.ofSeconds(30))
+        await().atMost(Patience.seconds(30))
                 .until(() -> readers.stream().allMatch(reader -> reader.text.indexOf("event: hello") > 0));
         assertThat(node.client.get("/v1/events").status()).isEqualTo(503);
         assertThat(node.client.get("/v1/node").status()).isEqualTo(200);

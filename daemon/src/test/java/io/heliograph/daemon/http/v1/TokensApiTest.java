@@ -12,6 +12,7 @@ import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.masters.TokenUse;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
@@ -122,7 +123,7 @@ class TokensApiTest {
                 .path("token")
                 .asText();
         assertThat(failover("orders", token)).isEqualTo(200);
-        await().until(() -> failover("orders", token) == 401);
+        await().atMost(Patience.seconds(10)).until(() -> failover("orders", token) == 401);
         assertThat(call("GET", "/v1/clusters", token, "").detail()).contains("the token hook expired at 20");
     }
 

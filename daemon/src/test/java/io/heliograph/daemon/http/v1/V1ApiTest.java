@@ -17,6 +17,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.RaftRole;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Statuses and bodies of {@code /v1} on a leader. */
 class V1ApiTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
     /** The first entry of a log is {@code BeginGroup}. */
     private static final long FIRST = Revision.of(1, 2).value();
 

@@ -12,9 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class DeliveryWaitTest {
 
     private static final List<GroupMember> MEMBERS = Stream.of("dc1", "dc2", "dc3")

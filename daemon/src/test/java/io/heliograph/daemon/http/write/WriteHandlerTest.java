@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,7 +21,9 @@ import org.junit.jupiter.api.Test;
 /** Writes that wait for their delivery to three nodes. */
 class WriteHandlerTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration SOON = Patience.seconds(10);
+    /** Less than the timeouts of the requests. */
+    private static final Duration EARLY = Duration.ofSeconds(10);
 
     private Trio trio;
 
@@ -74,10 +77,10 @@ class WriteHandlerTest {
         trio.open();
         long before = System.nanoTime();
         expect(put(trio.dc1, "wait=quorum&timeout=20s"), 200, delivered(true, true, false), "[]");
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(SOON);
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(EARLY);
         before = System.nanoTime();
         expect(put(trio.dc2, "wait=all&timeout=300ms"), 202, delivered(true, true, false), "[]");
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isBetween(Duration.ofMillis(300), SOON);
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isBetween(Duration.ofMillis(300), EARLY);
         trio.dc3.store.heal();
         expect(put(trio.dc2, "wait=all&timeout=20s"), 200, delivered(true, true, true), "[]");
     }
@@ -153,7 +156,7 @@ class WriteHandlerTest {
                 202,
                 "{'dc1':{'internal':true},'dc2':{'internal':true},'dc3':{}}",
                 "['dc3']");
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(SOON);
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(EARLY);
     }
 
     @Test

@@ -19,6 +19,7 @@ import io.heliograph.raft.atomix.membership.NodeIdentity;
 import io.heliograph.raft.atomix.server.MessageCodec.Response;
 import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import io.heliograph.raft.net.MemberNetwork;
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import java.util.function.Supplier;
 /** One real node, "a", whose peers "b" and "c" are played by the test, message by message. */
 final class ForgedPeers implements AutoCloseable {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Patience.seconds(10);
 
     private final Group group;
     private final MemberNetwork peer;

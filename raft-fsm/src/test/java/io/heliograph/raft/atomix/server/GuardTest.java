@@ -20,6 +20,7 @@ import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
 import io.heliograph.raft.atomix.server.MessageCodec.Response;
+import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -289,7 +290,9 @@ class GuardTest {
     void when_the_newest_list_gives_a_node_no_vote_then_it_starts_no_election() {
         peers.append(1, "b", 0, 0, 0, List.of(ForgedPeers.members(1, "a", "a", "b", "c")));
         peers.transferLeadership(1);
-        await().during(Duration.ofSeconds(1)).until(() -> peers.node().status().term() == 1);
+        await().during(Duration.ofSeconds(1))
+                .atMost(Patience.seconds(10))
+                .until(() -> peers.node().status().term() == 1);
 
         peers.append(2, "b", 0, 0, 0, List.of(ForgedPeers.members(2, "", "a", "b", "c")));
         peers.transferLeadership(2);
@@ -369,8 +372,8 @@ class GuardTest {
         List<RaftRequest> received = peers.follow(index);
 
         assertThat(write).succeedsWithin(Group.PATIENCE).isInstanceOf(CommitOutcome.Committed.class);
-        await().during(Duration.ofMillis(500))
-                .until(() -> received.stream().noneMatch(TransferRequest.class::isInstance));
+        await().during(Duration.ofMillis(500)).atMost(Patience.seconds(10)).until(() -> received.stream()
+                .noneMatch(TransferRequest.class::isInstance));
     }
 
     /** Otherwise, it would report that it leads with a quorum, and no write would ever end. */
@@ -392,7 +395,8 @@ class GuardTest {
         peers.append(1, "b", 0, 0, 5, ForgedPeers.commands(1, 1, 5));
         awaitApplied(5);
         Duration old = Duration.ofMillis(300);
-        await().until(() -> peers.node().status().lastContact().compareTo(old) > 0);
+        await().atMost(Patience.seconds(10))
+                .until(() -> peers.node().status().lastContact().compareTo(old) > 0);
 
         peers.append(2, "c", 5, 1, 5, List.of());
         assertThat(peers.node().status().lastContact()).isGreaterThan(old);

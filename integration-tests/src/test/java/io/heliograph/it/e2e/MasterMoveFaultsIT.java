@@ -258,7 +258,8 @@ class MasterMoveFaultsIT extends MoveFixture {
     @Test
     void when_the_leader_has_no_login_for_the_servers_then_another_node_moves_the_master() throws Exception {
         NODES.discardAfterTest();
-        HeliographNode able = group.awaitLeader();
+        // the last one: each of the others would be the first choice of the other
+        HeliographNode able = group.node("dc3");
         for (HeliographNode node : group.others(able)) {
             Map<String, Object> configuration = new Yaml().load(Files.readString(node.configFile()));
             configuration.remove("topology");

@@ -229,11 +229,11 @@ public record Past(
                             null));
         }
 
-        /** Whether no other server has answered at this address. Several can have been started in the same second. */
+        /** Whether a server has answered at this address before. Several of MySQL or MariaDB can have been started in the same second. */
         private boolean mayBe(HostPort address, Server server) {
             Entry entry = servers.get(address);
             Server last = entry == null ? null : entry.last();
-            return last == null || last.id().equals(server.id());
+            return server.timeline() > 0 || (last != null && last.id().equals(server.id()));
         }
 
         /** A replica tells whether its source still sends, although that does not respond to this node. */

@@ -97,7 +97,6 @@ public final class HeliographGroup implements AutoCloseable {
         try {
             return Awaitility.await("a leader among " + candidates)
                     .atMost(TIMEOUT)
-                    .pollDelay(Duration.ZERO)
                     .pollInterval(POLL)
                     .until(() -> leaderAmong(candidates), Optional::isPresent)
                     .orElseThrow();

@@ -70,6 +70,16 @@ class PostgresTopologyIT {
                         .isEqualTo(value));
     }
 
+    /** What one node has observed of a server. */
+    private static JsonNode seen(HeliographGroup group, PostgresServer server) {
+        for (JsonNode each : watch(group).path("servers")) {
+            if (each.path("server").asText().equals(server.address())) {
+                return each.path("observations").path("dc1");
+            }
+        }
+        throw new AssertionError(server.address() + " is not watched");
+    }
+
     /** Rows 1, 2, 3, 4, 5 and 9. */
     @Tag("long")
     @Test
@@ -140,6 +150,13 @@ class PostgresTopologyIT {
                 awaitField(group, "condition", "replica-gone");
                 run(three, "select pg_promote()"); // by mistake
                 awaitField(group, "condition", "second-writable");
+                // without a later answer of the master, the standby seems to have been promoted after its death
+                await("a later answer of the master").atMost(SOON).until(() -> {
+                    JsonNode promoted = seen(group, three);
+                    long answered = seen(group, two).path("ageMillis").asLong();
+                    return promoted.path("writable").asBoolean()
+                            && answered + 500 < promoted.path("sinceMillis").asLong();
+                });
                 two.stop();
                 awaitField(group, "condition", "writable-without-proof");
                 two.restart();

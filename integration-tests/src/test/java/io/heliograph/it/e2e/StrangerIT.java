@@ -185,12 +185,18 @@ class StrangerIT {
                         BodyHandlers.ofString());
     }
 
+    /** A node reads its tokens file once a second, and gets the tokens of the group after the leader. */
+    private static void awaitAccepted(String token) {
+        await().atMost(DataCentres.SOON)
+                .until(() -> send("GET", "/v1/clusters", token, "").statusCode() == 200);
+    }
+
     @Test
     void when_a_token_has_a_low_role_then_it_cannot_reach_the_data_of_other_applications() throws Exception {
         String reader = CREDENTIALS.create("monitoring", "read").strip();
         String writer = CREDENTIALS.create("failover-script", "write").strip();
-        await().atMost(DataCentres.SOON)
-                .until(() -> send("GET", "/v1/node", reader, "").statusCode() == 200);
+        awaitAccepted(reader);
+        awaitAccepted(writer);
 
         HttpResponse<String> stored = send("GET", "/v1/kv?store=consul", reader, "");
         assertThat(stored.statusCode()).isEqualTo(200);
@@ -218,6 +224,7 @@ class StrangerIT {
                 .orThrow()
                 .path("token")
                 .asText();
+        awaitAccepted(hook);
         for (String body :
                 List.of("{\"master\":\"6.6.6.6:3306\"}", "{\"master\":\"6.6.6.6:3306\",\"register\":true}")) {
             assertThat(send("POST", "/v1/clusters/orders/failover", hook, body).statusCode())

@@ -29,13 +29,16 @@ public final class Limits {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("the key is empty");
         }
-        int bytes = utf8Length(key);
+        int bytes = key.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_KEY_BYTES) {
             throw new IllegalArgumentException(
                     "key of " + bytes + " bytes is too long: the limit is " + MAX_KEY_BYTES + " bytes");
         }
-        for (String segment : key.split("/", -1)) {
-            checkSegment("key", key, segment);
+        for (int from = 0; from <= key.length(); ) {
+            int slash = key.indexOf('/', from);
+            int to = slash < 0 ? key.length() : slash;
+            checkSegment("key", key, from, to);
+            from = to + 1;
         }
         if (key.equals("zookeeper") || key.startsWith("zookeeper/")) {
             throw new IllegalArgumentException("key '" + key + "': ZooKeeper reserves the path /zookeeper");
@@ -58,7 +61,7 @@ public final class Limits {
      * @throws IllegalArgumentException naming the invalid character
      */
     public static void checkName(String what, String name) {
-        checkSegment(what, name, name);
+        checkSegment(what, name, 0, name.length());
     }
 
     /**
@@ -67,37 +70,36 @@ public final class Limits {
      * @throws IllegalArgumentException when it is longer than {@link #MAX_VALUE_BYTES}, or not valid Unicode text
      */
     public static void checkValue(String key, String value) {
-        if (value.indexOf(0) >= 0 || !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
+        byte[] encoded = value.getBytes(StandardCharsets.UTF_8);
+        // an unpaired surrogate is encoded as a question mark
+        if (value.indexOf(0) >= 0 || !new String(encoded, StandardCharsets.UTF_8).equals(value)) {
             throw new IllegalArgumentException("value of key '" + key
                     + "' contains a character that some stores reject: U+0000 or an unpaired surrogate");
         }
-        int bytes = utf8Length(value);
-        if (bytes > MAX_VALUE_BYTES) {
-            throw new IllegalArgumentException("value of key '" + key + "' has " + bytes
+        if (encoded.length > MAX_VALUE_BYTES) {
+            throw new IllegalArgumentException("value of key '" + key + "' has " + encoded.length
                     + " bytes and is too large: the limit is " + MAX_VALUE_BYTES + " bytes");
         }
     }
 
-    private static void checkSegment(String what, String whole, String segment) {
-        if (segment.isEmpty() || segment.equals(".") || segment.equals("..")) {
-            throw new IllegalArgumentException(
-                    what + " '" + whole + "': ZooKeeper does not allow the path segment '" + segment + "'");
+    private static void checkSegment(String what, String whole, int from, int to) {
+        if (to - from <= 2 && whole.regionMatches(from, "..", 0, to - from)) {
+            throw new IllegalArgumentException(what + " '" + whole + "': ZooKeeper does not allow the path segment '"
+                    + whole.substring(from, to) + "'");
         }
-        for (int i = 0; i < segment.length(); ) {
-            int c = segment.codePointAt(i);
-            if (!isAllowed(c)) {
+        for (int i = from; i < to; i++) {
+            if (!isAllowed(whole.charAt(i))) {
                 throw new IllegalArgumentException(what + " '" + printable(whole)
-                        + "' contains a character that some stores reject: " + describe(c) + " at position "
-                        + (whole.indexOf(segment) + i + 1)
+                        + "' contains a character that some stores reject: " + describe(whole.codePointAt(i))
+                        + " at position " + (i + 1)
                         + "; use letters, digits and . _ - : @ + = ~ ,");
             }
-            i += Character.charCount(c);
         }
     }
 
     /** Letters and digits up to U+FFFF, and punctuation that is safe in a URL, a znode name and an SQL key. */
-    private static boolean isAllowed(int c) {
-        return (c < 0x10000 && Character.isLetterOrDigit(c)) || (c < 0x80 && "._-:@+=~,".indexOf(c) >= 0);
+    private static boolean isAllowed(char c) {
+        return (c >= 'a' && c <= 'z') || Character.isLetterOrDigit(c) || "._-:@+=~,".indexOf(c) >= 0;
     }
 
     private static String describe(int c) {
@@ -111,9 +113,5 @@ public final class Limits {
         StringBuilder out = new StringBuilder();
         text.codePoints().forEach(c -> out.appendCodePoint(Character.isISOControl(c) ? '?' : c));
         return out.toString();
-    }
-
-    private static int utf8Length(String text) {
-        return text.getBytes(StandardCharsets.UTF_8).length;
     }
 }

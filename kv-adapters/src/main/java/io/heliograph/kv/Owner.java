@@ -1,5 +1,6 @@
 package io.heliograph.kv;
 
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,7 +53,7 @@ public record Owner(String name, long epoch, long group) {
 
     /** Value of {@link #KEY}: the name and, if the group is known, its epoch and its number in hexadecimal. */
     public String text() {
-        return group == 0 ? name : "%s %d %016x".formatted(name, epoch, group);
+        return group == 0 ? name : name + " " + epoch + " " + HexFormat.of().toHexDigits(group);
     }
 
     /**

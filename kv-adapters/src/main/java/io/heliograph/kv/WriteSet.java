@@ -1,5 +1,6 @@
 package io.heliograph.kv;
 
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -100,6 +101,8 @@ public record WriteSet(
 
     /** All keys, the head first. */
     public List<String> keys() {
-        return entries.stream().map(Entry::key).toList();
+        String[] keys = new String[entries.size()];
+        Arrays.setAll(keys, i -> entries.get(i).key());
+        return List.of(keys);
     }
 }

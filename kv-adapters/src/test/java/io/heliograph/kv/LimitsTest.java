@@ -64,6 +64,13 @@ class LimitsTest {
                 .hasMessageContaining("position 4");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"a\u0000", "\ud83d", "a\ude80?", "\ude80\ud83d"})
+    void when_a_value_is_not_valid_text_then_it_is_rejected(String value) {
+        assertThatThrownBy(() -> Limits.checkValue("k", value)).hasMessageContaining("unpaired surrogate");
+        assertThatCode(() -> Limits.checkValue("k", "?\ud83d\ude80\ufffd")).doesNotThrowAnyException();
+    }
+
     @Test
     void when_lengths_are_checked_then_bytes_count_and_not_characters() {
         assertThatCode(() -> Limits.checkKey("\u00fc".repeat(256))).doesNotThrowAnyException();

@@ -156,25 +156,39 @@ public final class ClusterRegistry {
         return out -> SnapshotCodec.writeCluster(out, level, cluster);
     }
 
-    private void entered(RegisteredCluster cluster) {
-        addresses.add(key(NAME, cluster.name(), cluster.alias()));
-        addresses.add(key(MASTER, cluster.master().address(), cluster.alias()));
-        hash.add(part(cluster));
+    private static List<String> addressesOf(@Nullable RegisteredCluster cluster) {
+        return cluster == null
+                ? List.of()
+                : List.of(
+                        key(NAME, cluster.name(), cluster.alias()),
+                        key(MASTER, cluster.master().address(), cluster.alias()));
     }
 
-    private void left(RegisteredCluster cluster) {
-        addresses.remove(key(NAME, cluster.name(), cluster.alias()));
-        addresses.remove(key(MASTER, cluster.master().address(), cluster.alias()));
-        hash.remove(part(cluster));
+    /** Updates what is derived from a cluster. */
+    private void replaced(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
+        List<String> former = addressesOf(before);
+        List<String> current = addressesOf(after);
+        for (String address : current) {
+            if (!former.contains(address)) {
+                addresses.add(address);
+            }
+        }
+        for (String address : former) {
+            if (!current.contains(address)) {
+                addresses.remove(address);
+            }
+        }
+        if (before != null) {
+            hash.remove(part(before));
+        }
+        if (after != null) {
+            hash.add(part(after));
+        }
+        updateWatchers(alias, serversOf(before), serversOf(after));
     }
 
     void put(RegisteredCluster cluster) {
-        RegisteredCluster replaced = byAlias.put(cluster.alias(), cluster);
-        if (replaced != null) {
-            left(replaced);
-        }
-        entered(cluster);
-        updateWatchers(cluster.alias(), serversOf(replaced), serversOf(cluster));
+        replaced(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
         putIf(cluster.watch().isPresent(), watched, cluster);
         putIf(cluster.isTended(), tended, cluster);
     }
@@ -189,11 +203,7 @@ public final class ClusterRegistry {
     }
 
     void remove(String alias) {
-        RegisteredCluster removed = byAlias.remove(alias);
-        if (removed != null) {
-            left(removed);
-        }
-        updateWatchers(alias, serversOf(removed), List.of());
+        replaced(alias, byAlias.remove(alias), null);
         watched.remove(alias);
         tended.remove(alias);
     }

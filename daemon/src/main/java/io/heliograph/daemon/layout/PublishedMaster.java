@@ -16,27 +16,33 @@ import org.jspecify.annotations.Nullable;
  */
 record PublishedMaster(String prefix, String alias, @Nullable Master masterOrNull) {
 
-    private static final Master PLACEHOLDER = new Master(new HostPort("none", 1), "", "");
+    /** What follows the head in each key of a master. */
+    private static final List<String> SUFFIXES = new Master(new HostPort("none", 1), "", "")
+            .entries("a", "b").stream()
+                    .map(entry -> entry.key().substring("a/b".length()))
+                    .toList();
 
     /** Empty for plain entries, and for a deletion of only some of a cluster's keys. */
     static Optional<PublishedMaster> of(WriteSet set) {
         int slash = set.head().lastIndexOf('/');
-        if (slash < 0) {
+        if (slash < 0 || !hasKeysOfMaster(set)) {
             return Optional.empty();
         }
         String prefix = set.head().substring(0, slash);
         String alias = set.head().substring(slash + 1);
-        List<String> expected = PLACEHOLDER.entries(prefix, alias).stream()
-                .map(entry -> entry.key())
-                .toList();
-        if (!set.keys().equals(expected)) {
-            return Optional.empty();
-        }
         if (set.isDeletion() || set.isBlank()) {
             return Optional.of(new PublishedMaster(prefix, alias, null));
         }
         HostPort address = new HostPort(value(set, 1), Integer.parseInt(value(set, 2)));
         return Optional.of(new PublishedMaster(prefix, alias, new Master(address, value(set, 3), value(set, 4))));
+    }
+
+    private static boolean hasKeysOfMaster(WriteSet set) {
+        boolean isSame = set.entries().size() == SUFFIXES.size();
+        for (int i = 0; isSame && i < SUFFIXES.size(); i++) {
+            isSame = set.entries().get(i).key().equals(set.head() + SUFFIXES.get(i));
+        }
+        return isSame;
     }
 
     private static String value(WriteSet set, int index) {

@@ -5,6 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** Names of the services that publish masters. */
 final class ServiceName {
@@ -15,6 +16,9 @@ final class ServiceName {
 
     private static final int HASH_BYTES = 4;
 
+    /** An alias that ends like a hash could be the name of another cluster's service. */
+    private static final Pattern PLAIN = Pattern.compile("([a-z0-9]+-)*+(?![0-9a-f]{8}$)[a-z0-9]+");
+
     private ServiceName() {}
 
     /**
@@ -22,12 +26,11 @@ final class ServiceName {
      * of the alias follows, so that two clusters never share a service.
      */
     static String of(String alias) {
+        if (alias.length() <= MAX_LENGTH && PLAIN.matcher(alias).matches()) {
+            return alias + SUFFIX;
+        }
         String label =
                 alias.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
-        // an alias that ends like a hash could be the name of another cluster's service
-        if (label.equals(alias) && label.length() <= MAX_LENGTH && !label.matches("(.*-)?[0-9a-f]{8}")) {
-            return label + SUFFIX;
-        }
         String hash = "-" + hash(alias);
         return (label.substring(0, Math.min(label.length(), MAX_LENGTH - hash.length())) + hash).replaceAll("^-", "")
                 + SUFFIX;

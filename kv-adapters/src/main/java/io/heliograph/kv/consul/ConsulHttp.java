@@ -1,6 +1,8 @@
 package io.heliograph.kv.consul;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.orbitz.consul.KeyValueClient;
 import com.orbitz.consul.model.kv.TxResponse;
@@ -21,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -41,6 +42,7 @@ import retrofit2.Response;
 import retrofit2.Retrofit;
 import retrofit2.converter.jackson.JacksonConverterFactory;
 import retrofit2.http.Body;
+import retrofit2.http.Headers;
 import retrofit2.http.PUT;
 import retrofit2.http.Path;
 import retrofit2.http.QueryMap;
@@ -128,8 +130,10 @@ final class ConsulHttp implements AutoCloseable {
     /** As {@link KeyValueClient.Api}, whose responses cannot contain anything but keys. */
     private interface Writes {
 
+        /** Compressing the response would cost Consul more time than it needs to send it. */
         @PUT("txn")
-        Call<JsonNode> transact(@Body RequestBody operations);
+        @Headers("Accept-Encoding: identity")
+        Call<ResponseBody> transact(@Body RequestBody operations);
 
         @PUT("kv/{key}")
         Call<Boolean> put(@Path("key") String key, @Body RequestBody value, @QueryMap Map<String, Object> query);
@@ -250,7 +254,7 @@ final class ConsulHttp implements AutoCloseable {
      */
     Map<Integer, String> tryTransaction(String json) throws ReadFailure {
         try {
-            Response<JsonNode> response =
+            Response<ResponseBody> response =
                     writes.transact(RequestBody.create(json, JSON)).execute();
             Map<Integer, String> errors = new HashMap<>();
             ResponseBody error = response.errorBody();
@@ -274,10 +278,33 @@ final class ConsulHttp implements AutoCloseable {
      */
     StoreResult transact(String json, ObjLongConsumer<String> written) {
         TrackedRequestBody body = new TrackedRequestBody(JSON, json);
-        return send(writes.transact(body), body, response -> response.path("Results")
-                .findValues("KV")
-                .forEach(value -> written.accept(
-                        value.path("Key").asText(), value.path("ModifyIndex").asLong())));
+        return send(writes.transact(body), body, response -> readIndexes(response, written));
+    }
+
+    /** Skips everything but key and ModifyIndex of each result: the response repeats all that was sent. */
+    private static void readIndexes(ResponseBody response, ObjLongConsumer<String> written) throws IOException {
+        try (JsonParser json = Jackson.MAPPER.getFactory().createParser(response.bytes())) {
+            while (json.nextToken() != null) {
+                if (json.hasToken(JsonToken.START_OBJECT) && "KV".equals(json.currentName())) {
+                    readIndex(json, written);
+                }
+            }
+        }
+    }
+
+    private static void readIndex(JsonParser json, ObjLongConsumer<String> written) throws IOException {
+        String key = "";
+        long index = 0;
+        for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
+            json.nextToken();
+            if (field.equals("Key")) {
+                key = json.getText();
+            } else if (field.equals("ModifyIndex")) {
+                index = json.getValueAsLong();
+            }
+            json.skipChildren();
+        }
+        written.accept(key, index);
     }
 
     /** Writes one key if its ModifyIndex is still {@code modifyIndex}; 0 if the key must not exist. */
@@ -286,7 +313,11 @@ final class ConsulHttp implements AutoCloseable {
         return send(writes.put(key, body, Map.of("cas", modifyIndex, "flags", flags)), body, unused -> {});
     }
 
-    private static <T> StoreResult send(Call<T> call, TrackedRequestBody body, Consumer<T> onSuccess) {
+    private interface ResponseReader<T> {
+        void read(T response) throws IOException;
+    }
+
+    private static <T> StoreResult send(Call<T> call, TrackedRequestBody body, ResponseReader<T> onSuccess) {
         try {
             Response<T> response = call.execute();
             if (!response.isSuccessful()) {
@@ -297,7 +328,7 @@ final class ConsulHttp implements AutoCloseable {
                 return new StoreResult.Conflict("the key changed since it was read");
             }
             if (result != null) {
-                onSuccess.accept(result);
+                onSuccess.read(result);
             }
             return new StoreResult.Delivered();
         } catch (IOException e) {

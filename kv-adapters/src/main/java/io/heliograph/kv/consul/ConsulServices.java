@@ -1,5 +1,7 @@
 package io.heliograph.kv.consul;
 
+import static io.heliograph.kv.consul.ConsulTransaction.quoted;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
@@ -33,7 +35,8 @@ final class ConsulServices {
     /** Not the name of a real node: that node's agent would remove the services. */
     static final String NODE = "heliograph-masters";
 
-    private static final Map<String, String> NODE_MARK = Map.of("managed-by", "heliograph");
+    private static final String MARK_KEY = "managed-by";
+    private static final String MARK_VALUE = "heliograph";
     private static final long REFUSED_NANOS = Duration.ofSeconds(10).toNanos();
 
     /**
@@ -150,11 +153,7 @@ final class ConsulServices {
     }
 
     private static boolean isOurs(JsonNode node) {
-        return NODE_MARK.entrySet().stream().allMatch(mark -> node.path("Node")
-                .path("Meta")
-                .path(mark.getKey())
-                .asText()
-                .equals(mark.getValue()));
+        return node.path("Node").path("Meta").path(MARK_KEY).asText().equals(MARK_VALUE);
     }
 
     /** Sends a transaction that would register the services, but for its last operation, which always fails. */
@@ -202,27 +201,25 @@ final class ConsulServices {
 
     /** The operation that creates the node of the services. It must precede theirs. */
     static String nodeOperation() {
-        return ConsulTransaction.json(
-                "Node", Map.of("Verb", "set", "Node", Map.of("Node", NODE, "Address", "127.0.0.1", "Meta", NODE_MARK)));
+        return "{\"Node\":{\"Verb\":\"set\",\"Node\":{\"Node\":\"" + NODE + "\",\"Address\":\"127.0.0.1\",\"Meta\":{\""
+                + MARK_KEY + "\":\"" + MARK_VALUE + "\"}}}}";
     }
 
     private static String set(MasterService service, Revision revision) {
-        return operation(
-                "set",
-                Map.of(
-                        "ID", service.name(),
-                        "Service", service.name(),
-                        "Address", service.address(),
-                        "Port", service.port(),
-                        "Meta", Map.of("cluster", service.cluster(), "revision", Long.toString(revision.value()))));
+        String meta = "{\"cluster\":" + quoted(service.cluster()) + ",\"revision\":\"" + revision.value() + "\"}";
+        String fields =
+                ",\"Address\":" + quoted(service.address()) + ",\"Port\":" + service.port() + ",\"Meta\":" + meta;
+        return operation("set", service, fields);
     }
 
     private static String delete(MasterService service) {
-        return operation("delete", Map.of("ID", service.name(), "Service", service.name()));
+        return operation("delete", service, "");
     }
 
-    private static String operation(String verb, Map<String, ?> service) {
-        return ConsulTransaction.json("Service", Map.of("Verb", verb, "Node", NODE, "Service", service));
+    private static String operation(String verb, MasterService service, String fields) {
+        String name = quoted(service.name());
+        return "{\"Service\":{\"Verb\":\"" + verb + "\",\"Node\":\"" + NODE + "\",\"Service\":{\"ID\":" + name
+                + ",\"Service\":" + name + fields + "}}}";
     }
 
     /** As {@link io.heliograph.kv.StoreAdapter#findServiceDrift}. */

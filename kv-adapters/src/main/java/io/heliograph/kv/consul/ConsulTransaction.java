@@ -1,18 +1,13 @@
 package io.heliograph.kv.consul;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.WriteSet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -37,9 +32,6 @@ record ConsulTransaction(List<PendingWrite> writes) {
     static final int OVERHEAD_BYTES = 1024;
 
     private static final String TOMBSTONES = Limits.RESERVED + "/tombstone/";
-
-    private static final ObjectMapper JSON =
-            JsonMapper.builder().enable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
 
     ConsulTransaction {
         writes = List.copyOf(writes);
@@ -142,67 +134,60 @@ record ConsulTransaction(List<PendingWrite> writes) {
 
     /** Reads a key. The transaction fails if the key does not exist. */
     static String get(String key) {
-        return json(operation("get", key));
+        return operation("get", key, "");
     }
 
     /** Sets a key if its ModifyIndex is still {@code index}; 0 creates the key if it does not exist. */
     static String cas(String key, String value, long flags, long index) {
-        Map<String, Object> operation = withValue("cas", key, value, flags);
-        operation.put("Index", index);
-        return json(operation);
+        return operation("cas", key, valueFields(value, flags) + indexField(index));
     }
 
     /** Makes the transaction fail if the key's ModifyIndex is no longer {@code index}. */
     static String checkIndex(String key, long index) {
-        return withIndex("check-index", key, index);
+        return operation("check-index", key, indexField(index));
     }
 
     private static String setKey(String key, String value, long flags) {
-        return json(withValue("set", key, value, flags));
+        return operation("set", key, valueFields(value, flags));
     }
 
     private static String delete(String key) {
-        return json(operation("delete", key));
+        return operation("delete", key, "");
     }
 
     private static String deleteCas(String key, long index) {
-        return withIndex("delete-cas", key, index);
+        return operation("delete-cas", key, indexField(index));
     }
 
     private static String checkNotExists(String key) {
-        return json(operation("check-not-exists", key));
+        return operation("check-not-exists", key, "");
     }
 
-    private static Map<String, Object> operation(String verb, String key) {
-        Map<String, Object> operation = new LinkedHashMap<>();
-        operation.put("Verb", verb);
-        operation.put("Key", key);
-        return operation;
+    /** Written by hand: with an object mapper, this took a sixth of the time of a delivery. */
+    private static String operation(String verb, String key, String fields) {
+        return "{\"KV\":{\"Verb\":\"" + verb + "\",\"Key\":" + quoted(key) + fields + "}}";
     }
 
-    private static String withIndex(String verb, String key, long index) {
-        Map<String, Object> operation = operation(verb, key);
-        operation.put("Index", index);
-        return json(operation);
+    private static String indexField(long index) {
+        return ",\"Index\":" + index;
     }
 
-    private static Map<String, Object> withValue(String verb, String key, String value, long flags) {
-        Map<String, Object> operation = operation(verb, key);
-        operation.put("Value", Base64.getEncoder().encodeToString(value.getBytes(StandardCharsets.UTF_8)));
-        operation.put("Flags", flags);
-        return operation;
+    private static String valueFields(String value, long flags) {
+        String encoded = Base64.getEncoder().encodeToString(value.getBytes(StandardCharsets.UTF_8));
+        return ",\"Value\":\"" + encoded + "\",\"Flags\":" + flags;
     }
 
-    private static String json(Map<String, ?> operation) {
-        return json("KV", operation);
-    }
-
-    /** JSON of one operation, in ASCII. */
-    static String json(String type, Map<String, ?> operation) {
-        try {
-            return JSON.writeValueAsString(Map.of(type, operation));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(e);
+    /** A JSON string, in ASCII. */
+    static String quoted(String text) {
+        StringBuilder json = new StringBuilder(text.length() + 2).append('"');
+        for (int i = 0; i < text.length(); i++) {
+            char c = text.charAt(i);
+            if (c < ' ' || c > '~' || c == '"' || c == '\\') {
+                json.append("\\u").append(HexFormat.of().toHexDigits(c));
+            } else {
+                json.append(c);
+            }
         }
+        return json.append('"').toString();
     }
 }

@@ -13,6 +13,7 @@ import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,25 @@ class ConsulFailureTest {
         }
         WriteSet set = set("a").withService(new MasterService("a-master", "a", "10.0.0.2", 3306));
         assertThat(deliverInTime(set)).isInstanceOf(StoreResult.Delivered.class);
+    }
+
+    @Test
+    void when_a_transaction_is_sent_then_consul_need_not_compress_its_response() {
+        List<String> encodings = new CopyOnWriteArrayList<>();
+        consul.onWrite.add((exchange, proceed) -> {
+            encodings.addAll(exchange.getRequestHeaders().get("Accept-Encoding"));
+            proceed.run();
+        });
+
+        assertThat(deliverInTime(set("a"))).isEqualTo(new StoreResult.Delivered());
+        assertThat(encodings).containsExactly("identity");
+    }
+
+    @Test
+    void when_the_response_to_a_transaction_ends_early_then_the_result_is_indeterminate() {
+        consul.onWrite.add(FakeConsul.respond(200, "{\"Results\":[{\"KV\":{\"Key\":\"a\",\"ModifyIndex\":1}}"));
+
+        assertThat(deliverInTime(set("a"))).isInstanceOf(StoreResult.Indeterminate.class);
     }
 
     @Test

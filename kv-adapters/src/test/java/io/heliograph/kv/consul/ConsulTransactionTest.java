@@ -2,10 +2,12 @@ package io.heliograph.kv.consul;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulTransaction.PendingWrite;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +56,15 @@ class ConsulTransactionTest {
                         .isTrue();
             }
         }
+    }
+
+    @Property
+    void when_a_key_has_any_characters_then_its_operation_is_json_in_ascii(@ForAll String key) throws IOException {
+        String operation = ConsulTransaction.get(key + "\"\\\n\u00fc");
+
+        assertThat(operation).isASCII();
+        assertThat(new ObjectMapper().readTree(operation).at("/KV/Key").asText())
+                .isEqualTo(key + "\"\\\n\u00fc");
     }
 
     private static WriteSet set(String head, int size, int valueLength) {

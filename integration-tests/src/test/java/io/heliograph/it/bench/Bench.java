@@ -1,6 +1,7 @@
 package io.heliograph.it.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.bench.RawConsul.Writes;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
@@ -46,6 +47,9 @@ public final class Bench implements AutoCloseable {
     private static final int MASS = 1_000;
     /** For the median of what takes a second or so. */
     private static final int SAMPLES = 9;
+
+    /** Of publishing all clusters, in turn with the minimal client. */
+    private static final int ROUNDS = 3;
 
     /** Each status request costs time on the measured node, because the node counts its pending write sets. */
     private static final Duration POLL = Duration.ofMillis(100);
@@ -189,20 +193,8 @@ public final class Bench implements AutoCloseable {
         return status.path("delivering").asBoolean();
     }
 
-    private long submitAll() {
-        return leader().post("/v1/submit", Map.of()).orThrow().path("revision").asLong();
-    }
-
-    /** Checks that each Consul holds all keys of the clusters, at the revision {@code oldest} or newer. */
-    private void verify(int count, long oldest) {
-        consuls.forEach((id, consul) -> {
-            long current = consul.entries("mysql/master/").entrySet().stream()
-                    .filter(entry -> entry.getValue().flags() >= oldest)
-                    .count();
-            if (current != 5L * count) {
-                throw new IllegalStateException(id + " holds " + current + " of " + 5L * count + " published keys");
-            }
-        });
+    private static void submitAll(HeliographNode leader) {
+        leader.post("/v1/submit", Map.of()).orThrow();
     }
 
     /** Measures a group that has done almost nothing since its start. */
@@ -218,7 +210,10 @@ public final class Bench implements AutoCloseable {
         report.add("… without files, which the system can drop", megabytes(processOf(leader()), "RssAnon") + " MB");
         double ours = failovers(1, PAUSE, response -> {})[0];
         progress("resting for " + REST.toSeconds() + " s");
-        report.add("the first failover after the start, compared with that client", ours, rawInAll(1, REST)[0]);
+        report.add(
+                "the first failover after the start, compared with that client",
+                ours,
+                rawInAll(1, REST, Writes.KEYS)[0]);
     }
 
     private void measureCommand(IntFunction<List<String>> words) {
@@ -234,9 +229,7 @@ public final class Bench implements AutoCloseable {
                 throw new IllegalStateException(command + " failed: " + result.stderr());
             }
         }
-        report.add(
-                "`heliograph " + words.apply(0).get(0) + "` without TLS, median",
-                Report.format(Report.percentile(seconds, 0.5)));
+        report.add("`heliograph " + words.apply(0).get(0) + "` without TLS, median", Report.format(median(seconds)));
     }
 
     /**
@@ -252,8 +245,8 @@ public final class Bench implements AutoCloseable {
     }
 
     /** Seconds that a client needs that forces a write to its disk and writes to all three Consuls. */
-    private double[] rawInAll(int count, Duration pause) throws Exception {
-        List<RawConsul> all = consuls.values().stream().map(RawConsul::new).toList();
+    private double[] rawInAll(int count, Duration pause, Writes writes) throws Exception {
+        List<RawConsul> all = rawClients(writes);
         Path file = Files.createTempFile("fsync", ".bin");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
             return secondsUntilVisible(RawConsul.SINGLE_HEAD, count, pause, master -> {
@@ -270,29 +263,54 @@ public final class Bench implements AutoCloseable {
         }
     }
 
-    private void measurePublish(int count) {
+    private void measurePublish(int count) throws Exception {
         progress("registering " + count + " clusters");
         register(count);
         progress("publishing " + count + " clusters");
-        long before = leader().get("/v1/node").orThrow().path("commitIndex").asLong();
-        long started = System.nanoTime();
-        long revision = submitAll();
-        // before a node has applied the submission, its pending count says nothing about it
-        Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> group.nodes().stream()
-                .allMatch(node ->
-                        node.get("/v1/node").orThrow().path("lastApplied").asLong() >= (revision & ((1L << 40) - 1))));
-        awaitDelivered(group.nodes());
-        double ours = seconds(started);
-        verify(count, (revision >> 40 << 40) + before + 1);
-        report.add("publish " + count + " clusters (five keys each) in three data centres", ours, rawPublish(count));
+        double[] responses = new double[ROUNDS];
+        double[] ours = new double[ROUNDS];
+        double[] keys = new double[ROUNDS];
+        double[] services = new double[ROUNDS];
+        Duration used = Duration.ZERO;
+        for (int i = 0; i < ROUNDS; i++) {
+            keys[i] = rawPublish(count, Writes.KEYS);
+            services[i] = rawPublish(count, Writes.KEYS_AND_SERVICE);
+            HeliographNode leader = leader();
+            Duration before = cpuOfNodes();
+            long former = consuls.get("dc1").entries("mysql/master/").values().stream()
+                    .mapToLong(ConsulServer.Stored::flags)
+                    .max()
+                    .orElseThrow();
+            long started = System.nanoTime();
+            submitAll(leader);
+            responses[i] = seconds(started);
+            ours[i] = secondsUntil(started, 5 * count, entry -> entry.flags() > former);
+            used = used.plus(cpuOfNodes().minus(before));
+        }
+        String title = "publish " + count + " clusters (five keys each) in three data centres";
+        report.add(title, median(ours), median(keys));
+        report.add("… compared with a client that writes their services, too", median(ours), median(services));
+        report.add("… until the caller has the response", Report.format(median(responses)));
+        report.add("… CPU time of the three nodes", Report.format(used.toNanos() / 1e9 / ROUNDS));
     }
 
-    /** Seconds to write the same keys to the three Consuls in parallel, without Heliograph. */
-    private double rawPublish(int count) {
+    private static double median(double[] values) {
+        return Report.percentile(values, 0.5);
+    }
+
+    private List<RawConsul> rawClients(Writes writes) {
+        return consuls.values().stream()
+                .map(consul -> new RawConsul(consul, writes))
+                .toList();
+    }
+
+    /** Seconds to write the same to the three Consuls in parallel, without Heliograph. */
+    private double rawPublish(int count, Writes writes) {
+        List<RawConsul> all = rawClients(writes);
         long started = System.nanoTime();
-        inParallel(consuls.values().stream()
-                .<Callable<Void>>map(consul -> () -> {
-                    new RawConsul(consul).publish(count);
+        inParallel(all.stream()
+                .<Callable<Void>>map(each -> () -> {
+                    each.publish(count);
                     return null;
                 })
                 .toList());
@@ -311,7 +329,7 @@ public final class Bench implements AutoCloseable {
         progress("timing the raw limit");
         Path file = Files.createTempFile("fsync", ".bin");
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            RawConsul one = new RawConsul(consuls.get("dc1"));
+            RawConsul one = new RawConsul(consuls.get("dc1"), Writes.KEYS);
             double[] raw = new double[count];
             for (int i = 0; i < count; i++) {
                 Thread.sleep(pause.toMillis());
@@ -324,10 +342,14 @@ public final class Bench implements AutoCloseable {
         } finally {
             Files.delete(file);
         }
-        report("… compared with a client that writes to all three Consuls", ours, rawInAll(count, pause));
+        report("… compared with a client that writes to all three Consuls", ours, rawInAll(count, pause, Writes.KEYS));
+        report.add(
+                "… and the service, too, median",
+                median(ours),
+                median(rawInAll(count, pause, Writes.KEYS_AND_SERVICE)));
         report.add(
                 "… until the caller has the response, median",
-                Report.format(Report.percentile(responses.build().toArray(), 0.5)));
+                Report.format(median(responses.build().toArray())));
         report.add("… CPU time of the three nodes for each", Report.format(used.toNanos() / 1e9 / count));
     }
 
@@ -377,7 +399,7 @@ public final class Bench implements AutoCloseable {
     }
 
     private void report(String title, double[] ours, double[] raw) {
-        report.add(title + ", median", Report.percentile(ours, 0.5), Report.percentile(raw, 0.5));
+        report.add(title + ", median", median(ours), median(raw));
         report.add(title + ", 99 %", Report.percentile(ours, 0.99), Report.percentile(raw, 0.99));
     }
 
@@ -388,7 +410,7 @@ public final class Bench implements AutoCloseable {
         double ours = secondsPerCall(callers, count, (caller, master) -> leader.post(
                         "/v1/clusters/c" + caller + "/failover?wait=all", Map.of("master", master))
                 .orThrow());
-        List<RawConsul> all = consuls.values().stream().map(RawConsul::new).toList();
+        List<RawConsul> all = rawClients(Writes.KEYS);
         double raw = secondsPerCall(
                 callers,
                 count,
@@ -418,7 +440,7 @@ public final class Bench implements AutoCloseable {
         progress("catching up with " + count + " write sets");
         HeliographNode follower = group.others(leader()).get(0);
         follower.kill9();
-        submitAll();
+        submitAll(leader());
         awaitDelivered(group.others(follower));
         long started = System.nanoTime();
         follower.launch();
@@ -431,7 +453,7 @@ public final class Bench implements AutoCloseable {
         awaitDelivered(List.of(follower));
         double total = seconds(started);
         long rawStarted = System.nanoTime();
-        new RawConsul(consuls.get(follower.id())).publish(count);
+        new RawConsul(consuls.get(follower.id()), Writes.KEYS).publish(count);
         report.add(
                 "catch up with " + count + " write sets, from the start of delivery",
                 total - untilDelivering,
@@ -482,19 +504,17 @@ public final class Bench implements AutoCloseable {
             calls = repeated;
         }
         double accepted = seconds(started);
-        double visible = secondsUntil(started, count, master::equals);
+        double visible = secondsUntil(started, count, entry -> entry.value().equals(master));
         report.add(
                 count + " failovers at once, until the last is accepted",
                 String.format("%.2f s, %d calls refused", accepted, refused));
-        report.add("… until all are in all three Consuls", visible, rawPublish(count));
+        report.add("… until all are in all three Consuls", visible, rawPublish(count, Writes.KEYS));
     }
 
     /** Seconds from a time until so many keys have a new master in each Consul. */
-    private double secondsUntil(long started, int count, Predicate<String> isNew) throws Exception {
-        Predicate<ConsulServer> isComplete = consul -> consul.entries("mysql/master/").values().stream()
-                        .filter(entry -> isNew.test(entry.value()))
-                        .count()
-                == count;
+    private double secondsUntil(long started, int count, Predicate<ConsulServer.Stored> isNew) throws Exception {
+        Predicate<ConsulServer> isComplete = consul ->
+                consul.entries("mysql/master/").values().stream().filter(isNew).count() == count;
         return (LastWrite.awaitNanos(consuls.values(), isComplete, TIMEOUT) - started) / 1e9;
     }
 
@@ -634,14 +654,13 @@ public final class Bench implements AutoCloseable {
             watches.forEach(HeadWatch::close);
         }
         report.add(
-                "a promotion without a hook, until it is in all three Consuls, median",
-                Report.format(Report.percentile(single, 0.5)));
+                "a promotion without a hook, until it is in all three Consuls, median", Report.format(median(single)));
         IntStream.range(single.length, count).forEach(databases::stopMaster);
         Thread.sleep(PROMOTION.toMillis());
         long started = System.nanoTime();
         IntStream.range(single.length, count).forEach(databases::promote);
-        double all = secondsUntil(started, count, value -> value.startsWith("127.12.") && value.contains(":"));
-        report.add("… " + (count - single.length) + " at once", all, rawPublish(count));
+        double all = secondsUntil(started, count, entry -> entry.value().matches("127\\.12\\..*:.*"));
+        report.add("… " + (count - single.length) + " at once", all, rawPublish(count, Writes.KEYS));
     }
 
     private static void measureRest(Report report, HeliographNode leader, String what) throws Exception {

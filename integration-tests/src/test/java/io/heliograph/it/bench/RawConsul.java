@@ -16,43 +16,64 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Minimal client that measures the raw limit: it writes the same keys to the same Consul and compares nothing. */
 final class RawConsul {
+    /** What the client writes for each cluster. The nodes write both. */
+    enum Writes {
+        KEYS,
+        KEYS_AND_SERVICE
+    }
+
     /** Head of the keys of a cluster. */
     static final String SINGLE_HEAD = "raw/one";
 
-    /** Write sets of five keys that fit into a transaction of 64 operations. */
-    private static final int SETS_PER_TRANSACTION = 12;
+    /** In one transaction. */
+    private static final int MAX_OPERATIONS = 64;
+
+    private static final String NODE = "raw-masters";
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final String url;
+    private final Writes writes;
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    RawConsul(ConsulServer server) {
-        this.url = server.url();
-    }
+    /** As in the nodes' services, because Consul does less for a service that has not changed. */
+    private final AtomicLong revision = new AtomicLong(System.nanoTime());
 
-    /** Writes five keys for each cluster, in as few transactions as Consul allows, one after the other. */
-    void publish(int clusters) {
-        for (int from = 0; from < clusters; from += SETS_PER_TRANSACTION) {
-            List<Map<String, Object>> operations = new ArrayList<>();
-            for (int i = from; i < Math.min(clusters, from + SETS_PER_TRANSACTION); i++) {
-                operations.addAll(set("raw/master/c" + i, "127.0.0.1:3306"));
-            }
-            transact(operations);
+    RawConsul(ConsulServer server, Writes writes) {
+        this.url = server.url();
+        this.writes = writes;
+        if (writes == Writes.KEYS_AND_SERVICE) {
+            Map<String, Object> node = Map.of("Node", NODE, "Address", "127.0.0.1");
+            transact(List.of(Map.of("Node", Map.of("Verb", "set", "Node", node))));
         }
     }
 
-    /** Writes the five keys of one cluster. */
+    /** Writes each cluster, in as few transactions as Consul allows, one after the other. */
+    void publish(int clusters) {
+        List<Map<String, Object>> operations = new ArrayList<>();
+        for (int i = 0; i < clusters; i++) {
+            List<Map<String, Object>> next = set("raw/master/c" + i, "127.0.0.1:3306");
+            if (operations.size() + next.size() > MAX_OPERATIONS) {
+                transact(operations);
+                operations.clear();
+            }
+            operations.addAll(next);
+        }
+        transact(operations);
+    }
+
+    /** Writes one cluster. */
     void publishOne(String head, String master) {
         transact(set(head, master));
     }
 
-    private static List<Map<String, Object>> set(String head, String value) {
+    private List<Map<String, Object>> set(String head, String value) {
         List<Map<String, Object>> operations = new ArrayList<>();
         for (String suffix : List.of("", "/hostname", "/port", "/ipv4", "/ipv6")) {
             Map<String, Object> operation = new LinkedHashMap<>();
@@ -60,6 +81,13 @@ final class RawConsul {
             operation.put("Key", head + suffix);
             operation.put("Value", Base64.getEncoder().encodeToString(value.getBytes(StandardCharsets.UTF_8)));
             operations.add(Map.of("KV", operation));
+        }
+        if (writes == Writes.KEYS_AND_SERVICE) {
+            String name = head.replace('/', '-');
+            Map<String, String> meta = Map.of("cluster", name, "revision", Long.toString(revision.incrementAndGet()));
+            Map<String, Object> service =
+                    Map.of("ID", name, "Service", name, "Address", "127.0.0.1", "Port", 3306, "Meta", meta);
+            operations.add(Map.of("Service", Map.of("Verb", "set", "Node", NODE, "Service", service)));
         }
         return operations;
     }

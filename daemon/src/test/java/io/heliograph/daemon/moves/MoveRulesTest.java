@@ -74,10 +74,14 @@ class MoveRulesTest {
 
     private static List<Action> next(
             Move.Kind kind, Move.Phase phase, HostPort to, Map<HostPort, Observation> view, HostPort... more) {
+        return MoveRules.next(moving(kind, phase, to, more), view, Preference.NONE, Duration.ZERO);
+    }
+
+    private static RegisteredCluster moving(Move.Kind kind, Move.Phase phase, HostPort to, HostPort... more) {
         List<HostPort> servers =
                 Stream.concat(Stream.of(MASTER, BELOW, BEST), Stream.of(more)).toList();
         Move move = new Move(1, kind, MASTER, to, phase, null, List.of(), SemiSync.NONE, List.of(), List.of(), "", "");
-        RegisteredCluster cluster = new RegisteredCluster(
+        return new RegisteredCluster(
                 "orders",
                 MASTER,
                 "mysql/master",
@@ -88,7 +92,6 @@ class MoveRulesTest {
                 FailoverPolicy.NONE,
                 move,
                 FailoverWishes.NONE);
-        return MoveRules.next(cluster, view, Preference.NONE, Duration.ZERO);
     }
 
     /** It applies something that takes long. */
@@ -103,7 +106,7 @@ class MoveRulesTest {
     }
 
     @Test
-    void when_the_source_of_a_replica_does_not_answer_then_the_replica_moves_only_if_it_has_lost_the_source() {
+    void when_the_source_of_a_replica_does_not_answer_then_the_replica_moves_if_it_has_lost_it_or_after_ten_seconds() {
         History all = History.parse("a:1-9");
         Map<HostPort, Observation> view = new HashMap<>(Map.of(
                 BEST, MoveHistory.observed(true, null, false, false, false, all, all, History.NONE, true, 0),
@@ -112,6 +115,9 @@ class MoveRulesTest {
         Action.Await silent = new Action.Await(BACKUP + " does not respond");
         assertThat(next(Move.Kind.SWITCH, Move.Phase.OPENING, BEST, view, BACKUP))
                 .containsExactly(silent);
+        RegisteredCluster opening = moving(Move.Kind.SWITCH, Move.Phase.OPENING, BEST, BACKUP);
+        assertThat(MoveRules.next(opening, view, Preference.NONE, Duration.ofSeconds(11)))
+                .contains(new Action.Run(BELOW, MoveRules.Statement.FOLLOW, BEST));
         view.put(BELOW, replica(BACKUP, false, "a:1-9"));
         assertThat(next(Move.Kind.SWITCH, Move.Phase.OPENING, BEST, view, BACKUP))
                 .containsExactlyInAnyOrder(new Action.Run(BELOW, MoveRules.Statement.FOLLOW, BEST), silent);

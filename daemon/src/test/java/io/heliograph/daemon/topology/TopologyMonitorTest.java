@@ -316,16 +316,21 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         committed.countDown();
     }
 
-    @Test
-    void when_hundreds_of_clusters_differ_then_they_are_compared_in_turn() throws Exception {
+    private Set<String> addChangedClusters(int count) {
         Set<String> all = new HashSet<>();
-        for (int i = 0; i < 500; i++) {
+        for (int i = 0; i < count; i++) {
             all.add("c" + i);
             node.masters.set("c" + i, DB1, true, 0, "");
             node.masters.watch("c" + i, Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
         }
         differences = all;
         changed = all;
+        return all;
+    }
+
+    @Test
+    void when_hundreds_of_clusters_differ_then_they_are_compared_in_turn() throws Exception {
+        Set<String> all = addChangedClusters(500);
         rounds(2); // new clusters are not judged at once
         compared.clear();
         requests = 0;
@@ -345,14 +350,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     @Test
     void when_hundreds_of_masters_are_promoted_then_the_first_do_not_wait_for_the_turn_of_all_others()
             throws Exception {
-        Set<String> all = new HashSet<>();
-        for (int i = 0; i < 800; i++) {
-            all.add("c" + i);
-            node.masters.set("c" + i, DB1, true, 0, "");
-            node.masters.watch("c" + i, Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
-        }
-        differences = all;
-        changed = all;
+        addChangedClusters(800);
         rounds(30);
         promote();
 

@@ -456,6 +456,8 @@
           <version>3.5.4</version>
           <configuration>
             <excludedGroups>${tests.without}</excludedGroups>
+            <!-- The longest classes are late in the alphabet. Started last, they would leave the other forks idle. -->
+            <runOrder>reversealphabetical</runOrder>
             <!-- the forks of a build use different ports -->
             <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
             <trimStackTrace>false</trimStackTrace>

@@ -73,15 +73,15 @@ if [ "$install" = yes ] && ! "$here/install-servers.sh"; then
 fi
 
 if [ "$all" = yes ]; then
-  arguments+=(-DforkCount=2 -Dtests.compiler=4 -Dsimulation.histories=10000)
+  defaults=(-Dtests.forks=3 -DforkCount=3 -Dtests.compiler=4 -Dsimulation.histories=10000)
 else
-  arguments+=(-Dtests.without=long -Dtests.forks=3 -DforkCount=3 -P '!lint'
+  defaults=(-Dtests.without=long -Dtests.forks=4 -DforkCount=4 -P '!lint'
     -Dheliograph.restarts=6 -Dsimulation.histories=400 -Dpowerloss.restarts=3
     -Dheliograph.proxy.failovers=6)
 fi
 reports -exec rm -f {} +
 # a failed test does not keep the other modules' tests from running; a test JVM that dies still breaks the build
-(cd "$root" && mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore=true verify ${arguments[@]+"${arguments[@]}"})
+(cd "$root" && mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore=true verify "${defaults[@]}" ${arguments[@]+"${arguments[@]}"})
 build=$?
 
 counted="$(totals | awk '{ all += $1; failed += $2; skipped += $3 }

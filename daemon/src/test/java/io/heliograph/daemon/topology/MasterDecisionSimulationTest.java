@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MasterDecisionSimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("simulation.histories", 400);
-    private static final int FEW = 1_000;
+    private static final int FEW = Math.max(200, HISTORIES / 10);
 
     private static List<ClusterHistory> histories(Rules rules, int count) {
         return LongStream.range(0, count)

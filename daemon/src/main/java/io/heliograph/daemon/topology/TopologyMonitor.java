@@ -174,6 +174,12 @@ public final class TopologyMonitor implements AutoCloseable {
             return proposal != null && nanos - proposedNanos >= AGREED.toNanos();
         }
 
+        Status withoutProposal() {
+            return condition == Condition.NONE
+                    ? INITIAL
+                    : new Status(condition, since, null, 0, detail, advice, command);
+        }
+
         /** One sentence. */
         public String message() {
             return proposal == null
@@ -597,8 +603,12 @@ public final class TopologyMonitor implements AutoCloseable {
         if (view == null) {
             progress.goneSince = null;
             // the answer of a busy node can be late once
-            Condition last = progress.status.condition();
-            update(cluster, progress, Verdict.keep(wasUnseen ? Condition.NO_QUORUM_OF_OBSERVERS : last), "");
+            Status last = progress.status;
+            if (wasUnseen) {
+                update(cluster, progress, Verdict.keep(Condition.NO_QUORUM_OF_OBSERVERS), "");
+            } else {
+                progress.status = last.withoutProposal();
+            }
             return;
         }
         Map<HostPort, Server> before = knownFromLog(cluster);

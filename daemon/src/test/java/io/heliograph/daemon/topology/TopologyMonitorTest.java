@@ -254,6 +254,36 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
+    void when_too_few_nodes_respond_once_then_a_condition_keeps_its_message_and_command() {
+        observed = Map.of(
+                DB1, Observation.seen(false, null, false),
+                DB2, Observation.seen(false, DB1, true),
+                DB3, Observation.seen(false, DB1, true));
+        rounds(6);
+        TopologyMonitor.Status before = monitor.status("orders").orElseThrow();
+        assertThat(before.command()).contains("read_only");
+
+        reporting = 1;
+        rounds(1);
+
+        TopologyMonitor.Status after = monitor.status("orders").orElseThrow();
+        assertThat(after.command()).isEqualTo(before.command());
+        assertThat(after.message()).isEqualTo(before.message());
+    }
+
+    @Test
+    void when_too_few_nodes_respond_once_then_they_must_agree_on_a_promotion_again() {
+        promote();
+        rounds(1);
+        assertThat(monitor.status("orders").orElseThrow().proposal()).isEqualTo(DB2);
+        reporting = 1;
+        rounds(1);
+        reporting = 3;
+        rounds(1);
+        assertThat(master()).isEqualTo(DB1);
+    }
+
+    @Test
     void when_a_server_was_not_asked_since_the_publication_then_that_is_no_condition_for_ten_seconds() {
         node.masters.failover("orders", DB2, false, null, 0, "", "");
         observed = Map.of(

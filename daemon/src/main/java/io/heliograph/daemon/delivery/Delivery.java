@@ -306,12 +306,14 @@ public final class Delivery implements AutoCloseable {
     /** For each store, the revisions of the latest failovers and when they were delivered. */
     public Map<String, Map<Revision, Instant>> times() {
         Map<String, Map<Revision, Instant>> all = new LinkedHashMap<>();
-        workers.keySet()
-                .forEach(name -> all.put(
-                        name,
-                        Optional.ofNullable(times.get(name))
-                                .map(DeliveryTimes::times)
-                                .orElse(Map.of())));
+        workers.forEach((name, worker) -> {
+            DeliveryTimes own = times.get(name);
+            if (own != null) {
+                // a caller can learn of a delivery before the worker has recorded it
+                own.update(worker::isHeld);
+            }
+            all.put(name, own == null ? Map.of() : own.times());
+        });
         return all;
     }
 

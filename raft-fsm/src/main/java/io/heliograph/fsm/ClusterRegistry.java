@@ -164,8 +164,8 @@ public final class ClusterRegistry {
                         key(MASTER, cluster.master().address(), cluster.alias()));
     }
 
-    /** Updates what is derived from a cluster. */
-    private void replaced(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
+    /** Updates the addresses, the hash and the watchers. */
+    private void updateIndexes(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
         List<String> former = addressesOf(before);
         List<String> current = addressesOf(after);
         for (String address : current) {
@@ -188,7 +188,7 @@ public final class ClusterRegistry {
     }
 
     void put(RegisteredCluster cluster) {
-        replaced(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
+        updateIndexes(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
         putIf(cluster.watch().isPresent(), watched, cluster);
         putIf(cluster.isTended(), tended, cluster);
     }
@@ -203,7 +203,7 @@ public final class ClusterRegistry {
     }
 
     void remove(String alias) {
-        replaced(alias, byAlias.remove(alias), null);
+        updateIndexes(alias, byAlias.remove(alias), null);
         watched.remove(alias);
         tended.remove(alias);
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 record PublishedMaster(String prefix, String alias, @Nullable Master masterOrNull) {
 
-    /** What follows the head in each key of a master. */
+    /** Suffixes of a master's keys, after the head. */
     private static final List<String> SUFFIXES = new Master(new HostPort("none", 1), "", "")
             .entries("a", "b").stream()
                     .map(entry -> entry.key().substring("a/b".length()))

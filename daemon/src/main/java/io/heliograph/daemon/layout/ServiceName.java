@@ -16,7 +16,7 @@ final class ServiceName {
 
     private static final int HASH_BYTES = 4;
 
-    /** An alias that ends like a hash could be the name of another cluster's service. */
+    /** Matches a DNS label that does not end like a hash: that could be the name of another cluster's service. */
     private static final Pattern PLAIN = Pattern.compile("([a-z0-9]+-)*+(?![0-9a-f]{8}$)[a-z0-9]+");
 
     private ServiceName() {}

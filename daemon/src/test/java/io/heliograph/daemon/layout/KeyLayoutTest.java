@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.command.Master;
 import io.heliograph.kv.Entry;
+import io.heliograph.kv.Limits;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -40,6 +41,13 @@ class KeyLayoutTest {
         assertThat(of(null)).isSameAs(KeyLayout.CLASSIC);
         assertThat(KeyLayout.CLASSIC.arrange(ORDERS).orElseThrow()).isSameAs(ORDERS);
         assertThat(KeyLayout.CLASSIC.roots(PREFIX)).containsExactly(PREFIX);
+    }
+
+    @Test
+    void when_a_plain_entry_has_the_longest_key_then_a_layout_with_services_accepts_it() {
+        WriteSet plain = new WriteSet(REVISION, List.of(new Entry("a/" + "b".repeat(Limits.MAX_KEY_BYTES - 2), "1")));
+
+        assertThat(KeyLayout.CLASSIC.withServices(PREFIX).arrange(plain)).contains(plain);
     }
 
     @Test

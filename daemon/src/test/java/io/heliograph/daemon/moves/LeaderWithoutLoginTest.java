@@ -24,7 +24,7 @@ class LeaderWithoutLoginTest {
     private static final HostPort MASTER = new HostPort("127.0.0.1", 1);
 
     @Test
-    void when_only_the_last_node_has_a_login_then_the_leader_passes_the_leadership_to_that_one() throws Exception {
+    void when_only_the_last_node_has_a_login_then_the_leader_transfers_leadership_to_that_one() throws Exception {
         DatabaseProbe probe = DatabaseProbe.mysql(server -> null, server -> null, Duration.ofSeconds(1));
         try (Trio trio = new Trio();
                 Topology first = topology(trio.dc1, Map.of());

@@ -106,7 +106,7 @@ class MoveRulesTest {
     }
 
     @Test
-    void when_the_source_of_a_replica_does_not_answer_then_the_replica_moves_if_it_has_lost_it_or_after_ten_seconds() {
+    void when_the_source_of_a_replica_does_not_respond_then_the_replica_moves_if_it_has_lost_it_or_after_ten_seconds() {
         History all = History.parse("a:1-9");
         Map<HostPort, Observation> view = new HashMap<>(Map.of(
                 BEST, MoveHistory.observed(true, null, false, false, false, all, all, History.NONE, true, 0),

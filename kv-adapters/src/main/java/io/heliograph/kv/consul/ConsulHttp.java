@@ -130,7 +130,7 @@ final class ConsulHttp implements AutoCloseable {
     /** As {@link KeyValueClient.Api}, whose responses cannot contain anything but keys. */
     private interface Writes {
 
-        /** Compressing the response would cost Consul more time than it needs to send it. */
+        /** Requests an uncompressed response: compressing takes longer than sending. */
         @PUT("txn")
         @Headers("Accept-Encoding: identity")
         Call<ResponseBody> transact(@Body RequestBody operations);

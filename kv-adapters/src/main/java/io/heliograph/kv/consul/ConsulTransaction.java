@@ -163,7 +163,7 @@ record ConsulTransaction(List<PendingWrite> writes) {
         return operation("check-not-exists", key, "");
     }
 
-    /** Written by hand: with an object mapper, this took a sixth of the time of a delivery. */
+    /** Builds the JSON by concatenation: an object mapper took a sixth of a delivery's time. */
     private static String operation(String verb, String key, String fields) {
         return "{\"KV\":{\"Verb\":\"" + verb + "\",\"Key\":" + quoted(key) + fields + "}}";
     }

@@ -111,7 +111,7 @@ class ConsulFailureTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"{}", "null", "{\"Results\":[],\"Errors\":null}", "{\"status\":\"maintenance\"}"})
+    @ValueSource(strings = {"", "{}", "null", "{\"Results\":[],\"Errors\":null}", "{\"status\":\"maintenance\"}"})
     void when_a_proxy_responds_with_200_to_everything_then_the_result_is_indeterminate(String respond) {
         consul.onWrite.add(FakeConsul.respond(200, respond));
 

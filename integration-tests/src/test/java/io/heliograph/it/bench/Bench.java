@@ -1,6 +1,7 @@
 package io.heliograph.it.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.it.bench.RawConsul.Writes;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
@@ -48,7 +49,7 @@ public final class Bench implements AutoCloseable {
     /** For the median of what takes a second or so. */
     private static final int SAMPLES = 9;
 
-    /** Of publishing all clusters, in turn with the minimal client. */
+    /** Number of rounds in which the nodes and the minimal client publish all clusters. */
     private static final int ROUNDS = 3;
 
     /** Each status request costs time on the measured node, because the node counts its pending write sets. */
@@ -276,22 +277,36 @@ public final class Bench implements AutoCloseable {
             keys[i] = rawPublish(count, Writes.KEYS);
             services[i] = rawPublish(count, Writes.KEYS_AND_SERVICE);
             HeliographNode leader = leader();
-            Duration before = cpuOfNodes();
             long former = consuls.get("dc1").entries("mysql/master/").values().stream()
                     .mapToLong(ConsulServer.Stored::flags)
                     .max()
                     .orElseThrow();
+            Duration before = cpuOfNodes();
             long started = System.nanoTime();
             submitAll(leader);
             responses[i] = seconds(started);
             ours[i] = secondsUntil(started, 5 * count, entry -> entry.flags() > former);
             used = used.plus(cpuOfNodes().minus(before));
+            verifyServices(count, former);
         }
-        String title = "publish " + count + " clusters (five keys each) in three data centres";
+        String title = "publish " + count + " clusters (five keys each) in three data centres, median of " + ROUNDS;
         report.add(title, median(ours), median(keys));
         report.add("… compared with a client that writes their services, too", median(ours), median(services));
         report.add("… until the caller has the response", Report.format(median(responses)));
-        report.add("… CPU time of the three nodes", Report.format(used.toNanos() / 1e9 / ROUNDS));
+        report.add("… CPU time of the three nodes, until 3 s later", Report.format(used.toNanos() / 1e9 / ROUNDS));
+    }
+
+    /** Checks that each Consul has a newer service for each cluster: the nodes write keys without one if the catalog fails. */
+    private void verifyServices(int count, long former) throws IOException {
+        for (ConsulServer consul : consuls.values()) {
+            JsonNode node = new ObjectMapper().readTree(consul.call("GET", "/v1/catalog/node/heliograph-masters", ""));
+            long current = node.findValues("revision").stream()
+                    .filter(revision -> revision.asLong() > former)
+                    .count();
+            if (current != count) {
+                throw new IllegalStateException(consul.url() + " has " + current + " of " + count + " services");
+            }
+        }
     }
 
     private static double median(double[] values) {
@@ -304,7 +319,7 @@ public final class Bench implements AutoCloseable {
                 .toList();
     }
 
-    /** Seconds to write the same to the three Consuls in parallel, without Heliograph. */
+    /** Seconds to write the same clusters to the three Consuls in parallel, without Heliograph. */
     private double rawPublish(int count, Writes writes) {
         List<RawConsul> all = rawClients(writes);
         long started = System.nanoTime();
@@ -511,7 +526,7 @@ public final class Bench implements AutoCloseable {
         report.add("… until all are in all three Consuls", visible, rawPublish(count, Writes.KEYS));
     }
 
-    /** Seconds from a time until so many keys have a new master in each Consul. */
+    /** Seconds from a time until {@code count} keys are new in each Consul. */
     private double secondsUntil(long started, int count, Predicate<ConsulServer.Stored> isNew) throws Exception {
         Predicate<ConsulServer> isComplete = consul ->
                 consul.entries("mysql/master/").values().stream().filter(isNew).count() == count;

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Minimal client that measures the raw limit: it writes the same keys to the same Consul and compares nothing. */
 final class RawConsul {
-    /** What the client writes for each cluster. The nodes write both. */
+    /** Data that the client writes for each cluster. The nodes write both. */
     enum Writes {
         KEYS,
         KEYS_AND_SERVICE
@@ -29,7 +29,7 @@ final class RawConsul {
     /** Head of the keys of a cluster. */
     static final String SINGLE_HEAD = "raw/one";
 
-    /** In one transaction. */
+    /** Consul's limit of operations per transaction. */
     private static final int MAX_OPERATIONS = 64;
 
     private static final String NODE = "raw-masters";
@@ -42,7 +42,7 @@ final class RawConsul {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-    /** As in the nodes' services, because Consul does less for a service that has not changed. */
+    /** Changes each key and service on each write: Consul skips unchanged ones. */
     private final AtomicLong revision = new AtomicLong(System.nanoTime());
 
     RawConsul(ConsulServer server, Writes writes) {
@@ -75,16 +75,18 @@ final class RawConsul {
 
     private List<Map<String, Object>> set(String head, String value) {
         List<Map<String, Object>> operations = new ArrayList<>();
+        long next = revision.incrementAndGet();
         for (String suffix : List.of("", "/hostname", "/port", "/ipv4", "/ipv6")) {
             Map<String, Object> operation = new LinkedHashMap<>();
             operation.put("Verb", "set");
             operation.put("Key", head + suffix);
             operation.put("Value", Base64.getEncoder().encodeToString(value.getBytes(StandardCharsets.UTF_8)));
+            operation.put("Flags", next);
             operations.add(Map.of("KV", operation));
         }
         if (writes == Writes.KEYS_AND_SERVICE) {
             String name = head.replace('/', '-');
-            Map<String, String> meta = Map.of("cluster", name, "revision", Long.toString(revision.incrementAndGet()));
+            Map<String, String> meta = Map.of("cluster", name, "revision", Long.toString(next));
             Map<String, Object> service =
                     Map.of("ID", name, "Service", name, "Address", "127.0.0.1", "Port", 3306, "Meta", meta);
             operations.add(Map.of("Service", Map.of("Verb", "set", "Node", NODE, "Service", service)));

@@ -74,7 +74,7 @@ fi
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 git -C "$root" archive "$former" | tar -x -C "$work"
-root="$work" maven -P '!lint' -Dmaven.test.skip=true -pl daemon -am package
+root="$work" maven -Dmaven.test.skip=true -pl daemon -am package
 measure "$distribution" >"$work/now.md" || exit
 measure "$work/daemon/target/heliograph" >"$work/former.md" || exit
 sed '1s/Heliograph/former build/' "$work/former.md" | cut -d '|' -f 3- | paste -d '\0' "$work/now.md" -

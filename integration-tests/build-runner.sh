@@ -11,7 +11,7 @@ is_stale() {
 maven() {
   local log
   log="$(mktemp)"
-  if ! (cd "$root" && exec mvn -B -ntp "$@") >"$log" 2>&1; then
+  if ! (cd "$root" && exec mvn -B -ntp -P '!lint' "$@") >"$log" 2>&1; then
     grep -E 'ERROR' "$log" | head -10 >&2
     fail "build failed: see $log"
   fi

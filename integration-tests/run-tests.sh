@@ -83,6 +83,8 @@ reports -exec rm -f {} +
 # a failed test does not keep the other modules' tests from running; a test JVM that dies still breaks the build
 (cd "$root" && mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore=true verify "${defaults[@]}" ${arguments[@]+"${arguments[@]}"})
 build=$?
+# The build gives its files a fixed date. With it, other scripts would build again.
+[ "$build" -ne 0 ] || touch -c "$root/daemon/target/heliograph/lib"
 
 counted="$(totals | awk '{ all += $1; failed += $2; skipped += $3 }
   END { printf "%d %d %d\n", all - failed - skipped, failed, skipped }')"

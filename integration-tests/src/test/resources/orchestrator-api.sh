@@ -42,9 +42,9 @@ api_url() {
   printf '%s/api\n' "${url%/api}"
 }
 
-# The timeout limits the delay by a node that hangs to one second.
+# The timeout limits the delay by a node that hangs to two seconds.
 is_ok() {
-  [ "$("$curl" -s -m 1 -o /dev/null -w '%{http_code}' ${login[@]+"${login[@]}"} "$1")" = 200 ]
+  [ "$("$curl" -s -m 2 -o /dev/null -w '%{http_code}' ${login[@]+"${login[@]}"} "$1")" = 200 ]
 }
 
 # Uses a single node without a check; of several, the leader, or else one that can reach the leader.

@@ -33,7 +33,7 @@ class HeliographGroupIT {
                 builder.storeFor(dc, Stores.consul("consul", consul));
             }
             try (HeliographGroup group = builder.start()) {
-                HeliographNode leader = group.leader().orElseThrow();
+                HeliographNode leader = group.awaitLeader();
                 group.others(leader)
                         .get(0)
                         .put("/v1/clusters/main", master("127.0.0.81:3306"))
@@ -68,7 +68,7 @@ class HeliographGroupIT {
     @EnumSource
     void when_the_leader_is_disconnected_then_the_others_elect_one_and_it_catches_up(Fault fault) {
         try (HeliographGroup group = HeliographGroup.builder().withRaftRelays().start()) {
-            HeliographNode old = group.leader().orElseThrow();
+            HeliographNode old = group.awaitLeader();
             switch (fault) {
                 case CUT -> group.cut(old.id());
                 case FREEZE -> group.freeze(old.id());

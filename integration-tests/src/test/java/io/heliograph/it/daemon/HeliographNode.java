@@ -180,6 +180,11 @@ public final class HeliographNode {
         }
     }
 
+    /** As {@link #status}, for a node that must respond: waits as long as other requests. */
+    public JsonNode requireStatus() {
+        return get("/v1/node").orThrow();
+    }
+
     /** Status of a store in {@code GET /v1/node}. */
     public JsonNode store(String name) {
         return findStore(name).orElseThrow(() -> new NoSuchElementException(id + " has no store " + name));
@@ -187,7 +192,7 @@ public final class HeliographNode {
 
     /** Status of a store, empty if the node has none of this name. */
     public Optional<JsonNode> findStore(String name) {
-        for (JsonNode store : status().orElseThrow().path("stores")) {
+        for (JsonNode store : requireStatus().path("stores")) {
             if (store.path("name").asText().equals(name)) {
                 return Optional.of(store);
             }

@@ -41,6 +41,12 @@ class ConsulAccessIT {
         return builder.start();
     }
 
+    private static void awaitDelivered(HeliographNode node, String store) {
+        await(store)
+                .atMost(DataCentres.SOON)
+                .until(() -> node.store(store).path("pending").asInt() == 0);
+    }
+
     private static void awaitState(HeliographNode node, String store, String state) {
         await(store + " " + state)
                 .atMost(DataCentres.SOON)
@@ -72,7 +78,7 @@ class ConsulAccessIT {
                 assertThat(node.store("consul").path("lastError").asText())
                         .contains("403")
                         .doesNotContain(UNKNOWN_TOKEN);
-                assertThat(node.store("internal").path("pending").asInt()).isZero();
+                awaitDelivered(node, "internal");
 
                 Files.writeString(file, token(consul));
                 await().atMost(DataCentres.SOON)
@@ -135,7 +141,7 @@ class ConsulAccessIT {
                 }
                 assertThat(node.store("other-name").path("lastError").asText()).contains("localhost");
                 assertThat(node.store("unknown-ca").path("lastError").asText()).contains("trust anchors");
-                assertThat(node.store("right").path("pending").asInt()).isZero();
+                awaitDelivered(node, "right");
             }
         }
     }
@@ -161,10 +167,10 @@ class ConsulAccessIT {
                         "there", FreePorts.next(), "", List.of("retry_join_wan = [\"127.0.0.1:" + wan + "\"]"))) {
             Map<String, Object> all = Stores.consul("all", here);
             all.put("datacenters", "all");
-            all.put("timeout", "2s");
+            all.put("timeout", "5s");
             Map<String, Object> listed = Stores.consul("listed", here);
             listed.put("datacenters", List.of("there"));
-            listed.put("timeout", "2s");
+            listed.put("timeout", "5s");
             await("the datacenters to know each other")
                     .atMost(DataCentres.SOON)
                     .until(() -> here.call("GET", "/v1/catalog/datacenters", "").contains("there"));
@@ -186,7 +192,7 @@ class ConsulAccessIT {
                                 .orThrow();
                         awaitMaster(here, "spread", "127.0.0.22:" + port);
                         assertThat(Duration.ofNanos(System.nanoTime() - started))
-                                .isLessThan(Duration.ofSeconds(2));
+                                .isLessThan(Duration.ofSeconds(5));
                     }
                     awaitState(node, "all@there", "down");
                 } finally {

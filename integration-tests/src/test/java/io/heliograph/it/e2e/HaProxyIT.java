@@ -362,10 +362,11 @@ class HaProxyIT {
 
             // the node that HAProxy asks first
             group.node("dc1").kill9();
+            String other = FAILOVERS / 3 % 2 == 0 ? db2.address() : db1.address();
             group.awaitLeader()
-                    .post("/v1/clusters/orders/failover", Map.of("master", db1.address()))
+                    .post("/v1/clusters/orders/failover", Map.of("master", other))
                     .orThrow();
-            proxy.awaitMaster(db1.address());
+            proxy.awaitMaster(other);
         }
     }
 

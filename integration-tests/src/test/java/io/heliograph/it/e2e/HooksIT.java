@@ -143,7 +143,7 @@ class HooksIT {
             assertThat(result.exitCode()).isZero();
             assertMaster("billing", "127.0.0.1:3306");
         } finally {
-            nodes.get(0).start();
+            group.startAll();
         }
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.writeString(elsewhere.resolve("cli.yaml"), "endpoints: [http://127.0.0.1:1]\n");

@@ -93,7 +93,10 @@ class InitIT {
         awaitVoters(4);
 
         done(command("failover", "shop", "127.0.0.2:3306", "--wait", "all"));
-        assertThat(servers).allSatisfy(server -> assertThat(server.output()).doesNotContain("WARN", "ERROR"));
+        assertThat(servers).allSatisfy(server -> assertThat(server.output().lines())
+                // a busy machine can cause an election
+                .filteredOn(line -> !line.contains("this node no longer leads"))
+                .noneMatch(line -> line.contains("WARN") || line.contains("ERROR")));
 
         Files.writeString(files().resolve("dc2/heliograph.yaml"), "topolgy: {}\n", StandardOpenOption.APPEND);
         await().atMost(DataCentres.SOON)

@@ -248,7 +248,9 @@ class MariaDbTopologyIT {
         databases.follow(3, 4);
         databases.follow(1, 4);
         awaitCondition("master-read-only");
-        assertThat(watch().path("message").asText()).contains(address(4) + " seems to be the new master");
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(watch().path("message").asText())
+                        .contains(address(4) + " seems to be the new master"));
         group.awaitLeader()
                 .put(
                         "/v1/clusters/orders/watch",
@@ -308,10 +310,11 @@ class MariaDbTopologyIT {
         server(1).stop();
         await("empty keys").atMost(SOON).until(this::isBlank);
         assertThat(watch().path("master").asText()).isEqualTo(address(1));
-        JsonNode stored = group.awaitLeader()
-                .get("/v1/kv?store=internal&prefix=mysql/master/orders/hostname")
-                .body();
-        assertThat(stored.findValuesAsText("value")).containsExactly("");
+        await("empty keys in the store").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
+                        .get("/v1/kv?store=internal&prefix=mysql/master/orders/hostname")
+                        .body()
+                        .findValuesAsText("value"))
+                .containsExactly(""));
         assertThat(group.awaitLeader()
                         .get("/health/master/orders/" + address(1))
                         .status())

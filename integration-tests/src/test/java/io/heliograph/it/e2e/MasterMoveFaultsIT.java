@@ -39,7 +39,7 @@ class MasterMoveFaultsIT extends MoveFixture {
                 "TO: reset slave all",
                 "TO: set global read_only = 0",
                 "OTHER: change master",
-                "FROM: change master"
+                "FROM: change master to"
             }) {
                 application.awaitWrites(20);
                 int from = master();
@@ -95,6 +95,8 @@ class MasterMoveFaultsIT extends MoveFixture {
         replicateSemiSynchronously();
         try (WritingApplication application = application()) {
             application.awaitWrites(50);
+            await("the table").atMost(SOON).until(() -> ask(3, "show tables like 'numbers'")
+                    .equals("numbers"));
             databases.run(2, "stop slave io_thread");
             try (Connection busy = connect(3);
                     Statement lock = busy.createStatement()) {
@@ -175,12 +177,15 @@ class MasterMoveFaultsIT extends MoveFixture {
             await("the statement").atMost(SOON).until(() -> ask(
                             1, "select count(*) from information_schema.processlist where state = 'User sleep'")
                     .equals("1"));
+            HeliographNode leader = group.awaitLeader();
             CompletableFuture<JsonResponse> first = CompletableFuture.supplyAsync(() -> move(Map.of("to", address(2))));
-            await("the move")
-                    .atMost(SOON)
-                    .until(() -> watch().path("move").path("phase").asText().equals("closing"));
+            // the move is given up after a second: asking all nodes for its phase could take longer
+            await("the move").atMost(SOON).pollInterval(Duration.ofMillis(20)).until(() -> ask(
+                            1,
+                            "select count(*) from information_schema.processlist where info like 'set global read_only%'")
+                    .equals("1"));
 
-            JsonResponse second = move(Map.of("to", address(3)));
+            JsonResponse second = leader.post("/v1/clusters/orders/switch", Map.of("to", address(3)));
 
             assertThat(second.body().path("detail").asText()).startsWith("the master moves already");
             assertThat(first.join().body().path("detail").asText())
@@ -209,26 +214,26 @@ class MasterMoveFaultsIT extends MoveFixture {
         try (Connection heartbeat =
                 DriverManager.getConnection(databases.server(1).jdbcUrl(), "heartbeat", "beat")) {
             assertThat(heartbeat.isValid(1)).isTrue();
-            assertThat(problems(check)).contains("heartbeat@", "may write to a read-only server");
+            awaitProblem(check, "heartbeat@", "may write to a read-only server");
         }
         databases.run(2, "stop slave", "change master to master_delay = 10", "start slave");
-        assertThat(problems(check)).contains(address(2) + " replicates late on purpose");
+        awaitProblem(check, address(2) + " replicates late on purpose");
         databases.run(
                 2,
                 "stop slave",
                 "change master to master_delay = 0",
                 "set global replicate_ignore_table = 'test.first'",
                 "start slave");
-        assertThat(problems(check)).contains(address(2) + " does not replicate all tables");
+        awaitProblem(check, address(2) + " does not replicate all tables");
         databases.run(2, "stop slave", "set global replicate_ignore_table = ''", "start slave");
         databases.run(
                 2,
                 "set sql_log_bin = 0",
                 "revoke replication slave admin on *.* from '" + MariaDbReplicas.MOVER + "'@'%'");
-        assertThat(problems(check)).contains("grant replication slave admin on *.* to");
+        awaitProblem(check, "grant replication slave admin on *.* to");
 
         databases.run(3, "stop slave", "change master to master_use_gtid = no", "start slave");
-        assertThat(problems(check)).contains(address(3) + " replicates without GTIDs");
+        awaitProblem(check, address(3) + " replicates without GTIDs");
         databases.run(3, "stop slave", "reset slave all");
         databases.run(
                 3,
@@ -238,20 +243,26 @@ class MasterMoveFaultsIT extends MoveFixture {
                                 databases.server(1).user(),
                                 databases.server(1).password()),
                 "start slave 'main'");
-        assertThat(problems(check)).contains(address(3) + " has several sources, or one with a name");
+        awaitProblem(check, address(3) + " has several sources, or one with a name");
 
         databases.run(2, "create table own (i int)");
         databases.run(1, "create table later (i int)");
         await("the later write").atMost(SOON).until(() -> ask(2, "show tables like 'later'")
                 .equals("later"));
-        assertThat(problems(check)).contains(address(2) + " seems to have writes of its own");
+        awaitProblem(check, address(2) + " seems to have writes of its own");
         databases.run(2, "stop slave sql_thread");
-        assertThat(problems(check)).contains(address(2) + " does not replicate");
+        awaitProblem(check, address(2) + " does not replicate");
 
         databases.run(1, "set sql_log_bin = 0", "alter user " + MariaDbReplicas.MOVER + "@'%' identified by 'other'");
         assertThat(problems(Map.of("masterIsOff", true, "check", true)))
                 .as("a master that rejects the login is not off")
                 .contains("responds with an error");
+    }
+
+    /** A replica connects to its source, and applies a write, after the statement has returned. */
+    private void awaitProblem(Map<String, Object> check, String... texts) {
+        await().atMost(SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(problems(check))
+                .contains(texts));
     }
 
     /** For example a new node without the section {@code topology}. */

@@ -68,8 +68,10 @@ class MembersIT {
     @Test
     void when_a_node_is_added_and_a_dead_one_removed_under_load_then_no_write_fails_and_the_new_one_votes()
             throws IOException {
-        try (HeliographGroup group =
-                HeliographGroup.builder().nodes("dc1", "dc2", "dc3", "dc4").build()) {
+        try (HeliographGroup group = HeliographGroup.builder()
+                .nodes("dc1", "dc2", "dc3", "dc4")
+                .electionTimeout(Duration.ofSeconds(3))
+                .build()) {
             List<HeliographNode> three = start(group, "dc1", "dc2", "dc3");
             HeliographNode leader = group.awaitLeaderAmong(three);
             HeliographNode dead = three.stream()

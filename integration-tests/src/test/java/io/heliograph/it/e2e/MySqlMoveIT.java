@@ -59,7 +59,7 @@ class MySqlMoveIT {
                 "TO: reset replica all",
                 "TO: set global read_only = 0",
                 "OTHER: change replication source",
-                "FROM: change replication source")) {
+                "source_auto_position = 1: done")) {
             application.awaitWrites(20);
             HeliographNode leader = group.awaitLeader();
             int from = addresses.indexOf(watch(group).path("master").asText());
@@ -71,7 +71,7 @@ class MySqlMoveIT {
             CompletableFuture<JsonResponse> moving =
                     CompletableFuture.supplyAsync(() -> leader.post("/v1/clusters/orders/switch", Map.of("to", to)));
             await(statement)
-                    .atMost(Patience.seconds(10))
+                    .atMost(SOON)
                     .pollDelay(Duration.ZERO)
                     .pollInterval(Duration.ofMillis(1))
                     .untilAsserted(() -> assertThat(leader.log().substring(before))

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.watch.KeyWatcher;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ class OutagesIT {
 
     @BeforeAll
     static void start() {
-        centres = DataCentres.start(builder -> builder.withRaftRelays());
+        centres = DataCentres.start(builder -> builder.withRaftRelays().electionTimeout(Duration.ofSeconds(2)));
     }
 
     @AfterAll
@@ -68,7 +69,8 @@ class OutagesIT {
         try {
             for (int i = 22; i < 27; i++) {
                 long started = System.nanoTime();
-                centres.failover("hung", "127.0.0." + i + ":3306");
+                leader.post("/v1/clusters/hung/failover", Map.of("master", "127.0.0." + i + ":3306"))
+                        .orThrow();
                 assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(Duration.ofSeconds(2));
                 centres.awaitMaster("hung", "127.0.0." + i + ":3306", others);
             }
@@ -100,7 +102,7 @@ class OutagesIT {
 
         long healed = System.nanoTime();
         centres.group.heal(disconnected);
-        watcher.awaitMaster("127.0.0.40:3306", Duration.ofSeconds(10));
+        watcher.awaitMaster("127.0.0.40:3306", Patience.seconds(10));
         System.out.printf(
                 "disconnected during 20 failovers: current %d ms after the connection was restored, %d of 20 written%n",
                 Duration.ofNanos(System.nanoTime() - healed).toMillis(),

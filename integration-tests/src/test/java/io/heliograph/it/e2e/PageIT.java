@@ -134,9 +134,9 @@ class PageIT {
         set("carts", "127.0.0.42:3306");
         await().atMost(DataCentres.SOON).until(() -> shownState("dc1", "consul").equals("down"));
         awaitText("#headline", ".*dc1/consul.*");
-        assertThat(text("[data-cluster=carts] td.cell"))
+        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(text("[data-cluster=carts] td.cell"))
                 .as("state, lag and last error")
-                .matches("(?s)■ consul .*[0-9.]+ s.*refused.*● 1 .*");
+                .matches("(?s)■ consul .*[0-9.]+ s.*refused.*● 1 .*"));
         consul.startWithoutWaiting();
         await().atMost(DataCentres.SOON).until(() -> shownState("dc1", "consul").equals("up"));
     }

@@ -134,7 +134,7 @@ class ReloadIT {
                     .asString()
                     .contains("snapshot.after-failover", "3000");
             assertThat(texts(done.path("needsRestart"))).containsExactly("cluster");
-            assertThat(node.status().orElseThrow().path("cluster").asText()).isEqualTo("orders");
+            assertThat(node.requireStatus().path("cluster").asText()).isEqualTo("orders");
         }
     }
 

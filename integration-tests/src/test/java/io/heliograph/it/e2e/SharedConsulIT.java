@@ -43,8 +43,7 @@ class SharedConsulIT {
 
             watcher.awaitMaster(master(FAILOVERS), DataCentres.SOON);
             for (HeliographNode node : group.nodes()) {
-                await().atMost(DataCentres.SOON).until(() -> node.status()
-                        .orElseThrow()
+                await().atMost(DataCentres.SOON).until(() -> node.requireStatus()
                         .path("stores")
                         .findValuesAsText("pending")
                         .equals(List.of("0", "0")));

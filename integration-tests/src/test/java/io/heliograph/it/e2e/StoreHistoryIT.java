@@ -120,11 +120,11 @@ class StoreHistoryIT {
             HeliographNode node = others.awaitLeader();
             node.put("/v1/clusters/owned", Map.of("master", NEW)).orThrow();
             await().atMost(DataCentres.SOON)
-                    .until(() -> node.status().orElseThrow().path("stores").findValuesAsText("state").stream()
+                    .until(() -> node.requireStatus().path("stores").findValuesAsText("state").stream()
                                     .filter("parked"::equals)
                                     .count()
                             == stores.stores().size());
-            assertThat(node.status().orElseThrow().path("stores").findValuesAsText("lastError"))
+            assertThat(node.requireStatus().path("stores").findValuesAsText("lastError"))
                     .anyMatch(line -> line.contains("orders") && line.contains("heliograph adopt"));
             awaitEverywhere("owned", OLD);
             String endpoint = node.httpUri().toString();

@@ -261,10 +261,11 @@ class StoresIT {
 
     @Test
     void when_input_is_invalid_then_the_response_names_the_error_and_nothing_is_written() {
+        centres.group.awaitNewestFormats();
         HeliographNode leader = centres.group.awaitLeader();
         // the first write also chooses the epoch, which needs more log entries
         leader.put("/v1/kv/first", Map.of("value", "1")).orThrow();
-        long before = leader.status().orElseThrow().path("commitIndex").asLong();
+        long before = leader.requireStatus().path("commitIndex").asLong();
 
         for (Map.Entry<String, JsonResponse> each : List.of(
                 Map.entry("port 0", leader.put("/v1/clusters/bad", Map.of("master", "db1:0"))),
@@ -277,7 +278,7 @@ class StoresIT {
             assertThat(each.getValue().status()).as(each.getKey()).isBetween(400, 499);
             assertThat(each.getValue().body().path("detail").asText()).contains(each.getKey());
         }
-        long after = leader.status().orElseThrow().path("commitIndex").asLong();
+        long after = leader.requireStatus().path("commitIndex").asLong();
         // the state machine detects the unknown alias, so that command is in the log; it writes nothing
         assertThat(after - before).isLessThanOrEqualTo(1);
         assertThat(leader.get("/v1/clusters/bad").status()).isEqualTo(404);

@@ -47,10 +47,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that should not change or see anything. Each is rejected, a log line says so, and the group continues to work. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class StrangerIT {
 
     private static final String MASTER = "127.0.0.61:3306";
@@ -142,6 +146,8 @@ class StrangerIT {
         assertUnaffected();
     }
 
+    /** Runs last, because the group has two nodes afterwards. */
+    @Order(Integer.MAX_VALUE)
     @Test
     void when_a_removed_member_uses_its_certificate_then_every_node_rejects_its_messages() throws Exception {
         if (group.awaitLeader().id().equals("dc3")) {

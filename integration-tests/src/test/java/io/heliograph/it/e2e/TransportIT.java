@@ -77,13 +77,14 @@ class TransportIT {
 
             node.start();
 
-            await().atMost(DataCentres.SOON)
+            // if the first handshake times out, the next line about that peer comes 30 s later
+            Duration limit = DataCentres.SOON.plusSeconds(30);
+            await().atMost(limit)
                     .untilAsserted(() -> assertThat(node.log()).containsPattern("WARN .*dc1.*" + nodeReason));
-            await().atMost(DataCentres.SOON)
+            await().atMost(limit)
                     .untilAsserted(() -> assertThat(group.node("dc1").log().substring(before.length()))
                             .containsPattern("WARN .*127\\.0\\.0\\.1.*" + memberReason));
-            assertThat(node.status().orElseThrow().path("hasQuorum").asBoolean())
-                    .isFalse();
+            assertThat(node.requireStatus().path("hasQuorum").asBoolean()).isFalse();
             write(group.awaitLeader(), "unaffected", "127.0.0.23:3306");
         }
     }
@@ -187,7 +188,7 @@ class TransportIT {
     }
 
     private static long term(HeliographNode node) {
-        return node.status().orElseThrow().path("term").asLong();
+        return node.requireStatus().path("term").asLong();
     }
 
     private static long descriptors(HeliographNode node) throws IOException {

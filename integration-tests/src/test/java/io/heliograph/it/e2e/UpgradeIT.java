@@ -77,13 +77,13 @@ class UpgradeIT {
     private static void awaitLevel(HeliographGroup group, int level) {
         await().atMost(DataCentres.SOON)
                 .untilAsserted(() -> assertThat(group.nodes()).allSatisfy(node -> assertThat(
-                                node.status().orElseThrow().path("formatLevel").asInt())
+                                node.requireStatus().path("formatLevel").asInt())
                         .isEqualTo(level)));
     }
 
     private static void assertLevelStays(HeliographGroup group, HeliographNode leader, String cause) {
         await().during(SEVERAL_CHECKS).atMost(SEVERAL_CHECKS.multipliedBy(2)).untilAsserted(() -> assertThat(
-                        leader.status().orElseThrow().path("formatLevel").asInt())
+                        leader.requireStatus().path("formatLevel").asInt())
                 .isEqualTo(1));
         assertThat(failover(leader, 9).status()).isEqualTo(503);
         assertThat(group.cli("status", "--endpoint", leader.httpUri().toString())
@@ -144,6 +144,15 @@ class UpgradeIT {
         }
     }
 
+    /** A cluster has no condition before its servers were observed, too. */
+    private static void awaitEligible(HeliographGroup group) {
+        await("an eligible replica").atMost(DataCentres.SOON).until(() -> group.awaitLeader()
+                .get("/v1/clusters/orders/watch")
+                .body()
+                .findValuesAsText("eligible")
+                .contains("true"));
+    }
+
     private static void awaitWatch(HeliographGroup group, String field, String value) {
         await(field + " " + value).atMost(DataCentres.SOON).untilAsserted(() -> {
             JsonNode watch =
@@ -181,6 +190,7 @@ class UpgradeIT {
                     .put("/v1/clusters/orders/watch", Map.of("servers", List.of(one.address(), two.address())))
                     .orThrow();
             awaitWatch(group, "condition", "none");
+            awaitEligible(group);
             HeliographNode last = group.awaitLeader();
             List<HeliographNode> order = new ArrayList<>(group.others(last));
             order.add(last);
@@ -190,6 +200,7 @@ class UpgradeIT {
             }
             awaitLevel(group, PreviousVersion.newestLevel());
             awaitWatch(group, "condition", "none");
+            awaitEligible(group);
             one.stop();
             awaitWatch(group, "condition", "master-gone");
             run(two, "stop slave", "set global read_only = 0");
@@ -218,6 +229,8 @@ class UpgradeIT {
             for (HeliographNode upgraded : order) {
                 install(Distribution.home(), installations, upgraded);
                 upgraded.start();
+                await().atMost(DataCentres.SOON)
+                        .until(() -> upgraded.get("/health/ready").status() == 200);
                 for (HeliographNode node : group.nodes()) {
                     JsonResponse response = failover(node, ++generation);
                     assertThat(response.status())

@@ -47,9 +47,14 @@ final class WritingApplication implements AutoCloseable {
     }
 
     private Connection connect(int server) throws SQLException {
+        return connect(server, Patience.seconds(20), Patience.seconds(20));
+    }
+
+    private Connection connect(int server, Duration connecting, Duration responding) throws SQLException {
         String url = servers.get(server);
         return DriverManager.getConnection(
-                url + (url.contains("?") ? "&" : "?") + "connectTimeout=1000&socketTimeout=3000",
+                url + (url.contains("?") ? "&" : "?") + "connectTimeout=" + connecting.toMillis() + "&socketTimeout="
+                        + responding.toMillis(),
                 MariaDbReplicas.APPLICATION,
                 MariaDbReplicas.PASSWORD);
     }
@@ -57,7 +62,7 @@ final class WritingApplication implements AutoCloseable {
     private void write() {
         long last = System.nanoTime();
         for (int server = 0; !isStopped; server = (server + 1) % servers.size()) {
-            try (Connection connection = connect(server);
+            try (Connection connection = connect(server, Duration.ofSeconds(1), Duration.ofSeconds(3));
                     Statement statement = connection.createStatement()) {
                 while (!isStopped) {
                     statement.execute("insert into numbers values (" + ++number + ")");

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class SqlServerContract {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Patience.seconds(3);
 
     /** The server ends a transaction after ten seconds without a statement. */
     private static final Duration ABANDONED = Duration.ofSeconds(25);
@@ -211,7 +211,8 @@ abstract class SqlServerContract {
     void when_many_threads_use_the_adapter_then_it_opens_at_most_three_connections() throws Exception {
         AtomicBoolean stopped = new AtomicBoolean();
         ExecutorService threads = Executors.newFixedThreadPool(8);
-        try (StoreAdapter store = open(OWNER)) {
+        // seven readers wait for two connections
+        try (StoreAdapter store = open(OWNER, admin().url(), Patience.seconds(20))) {
             List<CompletableFuture<Void>> running = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
                 boolean writes = i == 0;

@@ -5,6 +5,7 @@ import io.heliograph.it.servers.TestDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -12,15 +13,21 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.stream.Stream;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Tokens and certificates of a group with authentication, created by the command line and {@code certificates.sh}. */
 public final class TestCredentials implements AutoCloseable {
+    private static final int PASSWORD_ROUNDS = 1_000;
+
     private final TestDirectory directory = TestDirectory.create("access");
     private final Certificates certificates = new Certificates();
     private final String bearer;
@@ -35,6 +42,33 @@ public final class TestCredentials implements AutoCloseable {
     public String create(String name, String role, String... more) {
         String[] command = {"token", "create", name, "--role", role, "--tokens-file", file().toString()};
         return cli(Stream.concat(Arrays.stream(command), Arrays.stream(more)).toList());
+    }
+
+    /** Creates a token with a password. Its hash has few rounds: on a busy machine, checking a usual one takes longer than clients wait. */
+    public void createWithPassword(String name, String role, String password) {
+        create(name, role);
+        byte[] salt = "salt of the tests".getBytes(StandardCharsets.US_ASCII);
+        try {
+            byte[] key = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                    .generateSecret(new PBEKeySpec(password.toCharArray(), salt, PASSWORD_ROUNDS, 256))
+                    .getEncoded();
+            Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
+            String hash = String.join(
+                    "$",
+                    "pbkdf2-sha256",
+                    Integer.toString(PASSWORD_ROUNDS),
+                    encoder.encodeToString(salt),
+                    encoder.encodeToString(key));
+            Files.writeString(
+                    file(),
+                    Files.readString(file())
+                            .replaceFirst(
+                                    "(\"" + name + "\": .*hash: \")[^\"]*", "$1" + Matcher.quoteReplacement(hash)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** Removes a token from the file. */

@@ -7,10 +7,6 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TestCredentials;
-import io.heliograph.it.servers.TestDirectory;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -26,8 +22,8 @@ final class OrchestratorClientFixture implements AutoCloseable {
     final HeliographGroup group;
 
     OrchestratorClientFixture() {
-        create("script", "write", PASSWORD);
-        create("viewer", "read", VIEWER_PASSWORD);
+        files.createWithPassword("script", "write", PASSWORD);
+        files.createWithPassword("viewer", "read", VIEWER_PASSWORD);
         try {
             group = HeliographGroup.builder()
                     .withAuthenticationOnly(files)
@@ -36,16 +32,6 @@ final class OrchestratorClientFixture implements AutoCloseable {
         } catch (RuntimeException e) {
             files.close();
             throw e;
-        }
-    }
-
-    private void create(String name, String role, String password) {
-        try (TestDirectory directory = TestDirectory.create("password")) {
-            String file = Files.writeString(directory.path().resolve("password"), password + "\n")
-                    .toString();
-            files.create(name, role, "--password-file", file);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 

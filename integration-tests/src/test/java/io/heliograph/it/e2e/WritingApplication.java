@@ -74,8 +74,8 @@ final class WritingApplication implements AutoCloseable {
                             pauses.add(pause.toMillis());
                         }
                     }
-                    // replicas on a slow disk must be able to keep up
-                    LockSupport.parkNanos(1_000_000);
+                    // replicas on a slow disk or a busy machine must be able to keep up
+                    LockSupport.parkNanos(Patience.of(Duration.ofMillis(1)).toNanos());
                 }
             } catch (SQLException e) {
                 // read-only or down: the next server, without taking the processor from the move

@@ -180,6 +180,11 @@ public final class HeliographNode {
         }
     }
 
+    /** The parameter {@code timeout} for a delivery that must succeed: as long as this client waits, and a node accepts. */
+    public static String longestWait() {
+        return "timeout=" + Math.min(60, JsonClient.TIMEOUT.toSeconds() - 2) + "s";
+    }
+
     /** As {@link #status}, for a node that must respond: waits as long as other requests. */
     public JsonNode requireStatus() {
         return get("/v1/node").orThrow();

@@ -1,5 +1,6 @@
 package io.heliograph.it.e2e;
 
+import static io.heliograph.it.daemon.HeliographNode.longestWait;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -59,7 +60,7 @@ class DeliveryWaitIT {
     private static void registerEverywhere(String alias) {
         JsonResponse response = centres.group
                 .awaitLeader()
-                .put("/v1/clusters/" + alias + "?wait=all&timeout=15s", Map.of("master", "127.0.0.20:3306"));
+                .put("/v1/clusters/" + alias + "?wait=all&" + longestWait(), Map.of("master", "127.0.0.20:3306"));
         assertThat(response.status()).as(response.toString()).isEqualTo(200);
         DataCentres.IDS.forEach(id ->
                 assertThat(centres.consul(id).get("mysql/master/" + alias)).contains("127.0.0.20:3306"));
@@ -74,7 +75,7 @@ class DeliveryWaitIT {
 
         centres.consul(hung.id()).pause();
         try {
-            Timed quorum = failover(healthy, "hangs", 21, "wait=quorum&timeout=15s");
+            Timed quorum = failover(healthy, "hangs", 21, "wait=quorum&" + longestWait());
             assertThat(quorum.response().status()).as(quorum.toString()).isEqualTo(200);
             assertThat(quorum.took()).isLessThan(Duration.ofSeconds(5));
             assertThat(quorum.delivered(healthy.id())).isEqualTo(ALL);
@@ -95,7 +96,7 @@ class DeliveryWaitIT {
         } finally {
             centres.consul(hung.id()).resume();
         }
-        Timed back = failover(healthy, "hangs", 25, "wait=all&timeout=15s");
+        Timed back = failover(healthy, "hangs", 25, "wait=all&" + longestWait());
         assertThat(back.response().status()).as(back.toString()).isEqualTo(200);
         DataCentres.IDS.forEach(id -> {
             assertThat(back.delivered(id)).isEqualTo(ALL);
@@ -110,7 +111,7 @@ class DeliveryWaitIT {
         HeliographNode dead = followers.get(0);
         dead.kill9();
         try {
-            Timed quorum = failover(followers.get(1), "dead", 21, "wait=quorum&timeout=15s");
+            Timed quorum = failover(followers.get(1), "dead", 21, "wait=quorum&" + longestWait());
             assertThat(quorum.response().status()).as(quorum.toString()).isEqualTo(200);
             Timed all = failover(followers.get(1), "dead", 22, "wait=all&timeout=1s");
             assertThat(all.response().status()).isEqualTo(202);
@@ -123,7 +124,7 @@ class DeliveryWaitIT {
         } finally {
             dead.launch();
         }
-        Timed back = failover(followers.get(1), "dead", 23, "wait=all&timeout=18s");
+        Timed back = failover(followers.get(1), "dead", 23, "wait=all&" + longestWait());
         assertThat(back.response().status()).as(back.toString()).isEqualTo(200);
     }
 
@@ -134,8 +135,8 @@ class DeliveryWaitIT {
                 centres.group.others(centres.group.awaitLeader()).get(0);
         centres.consul(stopped.id()).pause();
         try {
-            CompletableFuture<Timed> response =
-                    CompletableFuture.supplyAsync(() -> failover(stopped, "stopped", 21, "wait=local&timeout=19s"));
+            CompletableFuture<Timed> response = CompletableFuture.supplyAsync(
+                    () -> failover(stopped, "stopped", 21, "wait=local&" + longestWait()));
             await().atMost(DataCentres.SOON).until(() -> stopped.get("/v1/clusters/stopped")
                     .orThrow()
                     .path("master")
@@ -154,7 +155,7 @@ class DeliveryWaitIT {
     void when_failovers_are_listed_then_each_store_has_a_time_of_delivery() {
         registerEverywhere("times");
         Instant before = Instant.now().minusSeconds(1);
-        failover(centres.node("dc1"), "times", 21, "wait=all&timeout=15s");
+        failover(centres.node("dc1"), "times", 21, "wait=all&" + longestWait());
         JsonNode newest = centres.node("dc2").get("/v1/failovers").orThrow().get(0);
         assertThat(newest.path("to").asText()).isEqualTo("127.0.0.21:3306");
         for (String id : DataCentres.IDS) {

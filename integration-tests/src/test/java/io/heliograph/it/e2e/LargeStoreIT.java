@@ -1,5 +1,6 @@
 package io.heliograph.it.e2e;
 
+import static io.heliograph.it.daemon.HeliographNode.longestWait;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,9 +40,9 @@ class LargeStoreIT {
                         .start()) {
             HeliographNode node = group.awaitLeader();
             fill(consul);
-            node.put("/v1/kv/shared/a?wait=all&timeout=15s", Map.of("value", "1"))
+            node.put("/v1/kv/shared/a?wait=all&" + longestWait(), Map.of("value", "1"))
                     .orThrow();
-            node.put("/v1/kv/shared/z?wait=all&timeout=15s", Map.of("value", "1"))
+            node.put("/v1/kv/shared/z?wait=all&" + longestWait(), Map.of("value", "1"))
                     .orThrow();
 
             for (int round = 0; round < 3; round++) {
@@ -49,7 +50,7 @@ class LargeStoreIT {
                 await().atMost(Patience.seconds(30))
                         .until(() -> consul.get("shared/a").orElse(""), "1"::equals);
             }
-            node.put("/v1/clusters/orders?wait=all&timeout=15s", Map.of("master", "127.0.0.21:3306"))
+            node.put("/v1/clusters/orders?wait=all&" + longestWait(), Map.of("master", "127.0.0.21:3306"))
                     .orThrow();
 
             assertThat(consul.get("mysql/master/orders")).contains("127.0.0.21:3306");
@@ -64,7 +65,7 @@ class LargeStoreIT {
         try (NodeWithAllStores stores =
                 NodeWithAllStores.start((name, config) -> withFrequentChecks(config), group -> group)) {
             stores.set("a", "127.0.0.21:3306");
-            stores.set("z?wait=all&timeout=15s", "127.0.0.22:3306");
+            stores.set("z?wait=all&" + longestWait(), "127.0.0.22:3306");
             for (String store : List.of("zk", "maria", "pg")) {
                 fill(Objects.requireNonNull(stores.stores().get(store)));
             }
@@ -81,7 +82,7 @@ class LargeStoreIT {
                                     "127.0.0.21:3306"::equals);
                 }
             }
-            stores.set("z?wait=all&timeout=15s", "127.0.0.23:3306");
+            stores.set("z?wait=all&" + longestWait(), "127.0.0.23:3306");
 
             for (TestStore store : stores.stores().values()) {
                 assertThat(store.entries("mysql/master/z").get("mysql/master/z").value())

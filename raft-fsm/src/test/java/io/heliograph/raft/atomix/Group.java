@@ -241,10 +241,9 @@ public final class Group implements AutoCloseable {
     }
 
     public String awaitLeader() {
-        if (currentLeader().isEmpty()) {
-            await().atMost(PATIENCE).until(() -> currentLeader().isPresent());
-        }
-        return currentLeader().orElseThrow();
+        return currentLeader()
+                .or(() -> await().atMost(PATIENCE).until(this::currentLeader, Optional::isPresent))
+                .orElseThrow();
     }
 
     public String awaitFollower() {

@@ -149,6 +149,16 @@ final class ForgedPeers implements AutoCloseable {
         });
     }
 
+    /** Makes "c" accept everything. It sends no response before the future is complete. */
+    void followOnOther(CompletableFuture<?> mayRespond) {
+        receive(other, request -> {
+            long last = request.message() instanceof AppendRequest append
+                    ? append.prevLogIndex() + append.entries().size()
+                    : 0;
+            return mayRespond.thenApply(done -> new Response(request.term(), true, last).encode());
+        });
+    }
+
     /** Makes "b" accept heartbeats only. */
     void rejectEntries() {
         receive(peer, request -> {

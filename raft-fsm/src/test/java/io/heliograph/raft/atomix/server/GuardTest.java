@@ -317,6 +317,28 @@ class GuardTest {
                         .isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
     }
 
+    /** The first response gives a new leader its majority. The second can be a moment later. */
+    @Test
+    void when_a_member_had_no_time_to_respond_to_a_new_leader_then_a_change_that_needs_it_waits() {
+        CompletableFuture<Boolean> mayRespond = new CompletableFuture<>();
+        peers.follow(0);
+        peers.followOnOther(mayRespond);
+        peers.append(1, "b", 0, 0, 0, List.of());
+        peers.transferLeadership(1);
+        await().atMost(Group.PATIENCE)
+                .until(() -> peers.node().status().isLeader()
+                        && peers.node().status().hasQuorum());
+
+        CompletableFuture<CommitOutcome> outcome =
+                peers.node().changeMembers(new MemberChange.Remove("b"), Group.PATIENCE);
+
+        await().during(Duration.ofMillis(300))
+                .atMost(Group.PATIENCE)
+                .until(() -> !outcome.isDone() && peers.node().members().size() == 3);
+        mayRespond.complete(true);
+        assertThat(outcome).succeedsWithin(Group.PATIENCE).isInstanceOf(CommitOutcome.Committed.class);
+    }
+
     /** If messages only get through in one direction, its heartbeats would keep the others from electing a leader. */
     @Test
     void when_a_leader_receives_no_responses_then_it_stops_sending_heartbeats() throws Exception {

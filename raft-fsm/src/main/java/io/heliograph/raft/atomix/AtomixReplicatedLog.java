@@ -539,15 +539,14 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     /** A leader that is to be removed or replaced transfers leadership first; the next leader gets the change. */
     private CompletableFuture<CommitOutcome> change(RaftNode leader, MemberChange change) {
         boolean mustLeave = !(change instanceof MemberChange.Add) && change.id().equals(settings.self());
-        return mustLeave && status().isLeader()
-                ? transferLeadership()
-                        .thenApply(next -> new Rejected(Reason.RETRY, next + " leads now"))
-                        .handle((rejected, failure) -> rejected != null
-                                ? rejected
-                                : new Rejected(
-                                        Reason.REFUSED,
-                                        "this node leads, and no other member could take over leadership"))
-                : leader.changeMembers(members -> MemberListUpdate.apply(change, members, settings));
+        if (!mustLeave || !status().isLeader()) {
+            return leader.changeMembers(members -> MemberListUpdate.apply(change, members, settings));
+        }
+        return transferLeadership()
+                .handle((next, failure) -> failure != null && status().isLeader()
+                        ? new Rejected(
+                                Reason.REFUSED, "this node leads, and no other member could take over leadership")
+                        : new Rejected(Reason.RETRY, "this node does not lead"));
     }
 
     @Override

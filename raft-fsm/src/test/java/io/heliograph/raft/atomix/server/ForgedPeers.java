@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -54,7 +55,14 @@ final class ForgedPeers implements AutoCloseable {
 
     void restart() throws Exception {
         group.stop("a");
+        startAgain();
+    }
+
+    /** Also forgets the connection to the node: "b" may not have noticed yet that it is closed. */
+    private void startAgain() throws Exception {
         group.start("a");
+        peer.setMembers(Map.of());
+        peer.setMembers(group.addresses);
     }
 
     /** Replaces the node's disk, and admits it to the group again. */
@@ -62,7 +70,7 @@ final class ForgedPeers implements AutoCloseable {
         group.stop("a");
         group.wipe("a");
         group.bootstrap("a", committed);
-        group.start("a");
+        startAgain();
     }
 
     void restart(Duration electionTimeout) throws Exception {
@@ -205,6 +213,15 @@ final class ForgedPeers implements AutoCloseable {
                 peer,
                 request -> CompletableFuture.completedFuture(
                         new Response(request.term(), !(request.message() instanceof AppendRequest), 0).encode()));
+    }
+
+    /** Makes "b" grant the first pre-vote when the future is complete, and reject all else. Returns what "b" receives. */
+    List<RaftRequest> grantOnePreVote(CompletableFuture<?> mayRespond) {
+        AtomicInteger polls = new AtomicInteger();
+        return receive(peer, request -> {
+            boolean isOk = request.message() instanceof PollRequest && polls.incrementAndGet() == 1;
+            return mayRespond.thenApply(done -> new Response(request.term(), isOk, 0).encode());
+        });
     }
 
     /** Makes "b" send no responses. Returns what it receives. */

@@ -105,6 +105,22 @@ class GuardTest {
         }
     }
 
+    /** The library alone would depose the leader that it has just elected. */
+    @Test
+    void when_a_node_votes_for_another_while_it_asks_for_pre_votes_then_it_starts_no_election() throws Exception {
+        CompletableFuture<Boolean> mayRespond = new CompletableFuture<>();
+        List<RaftRequest> received = peers.grantOnePreVote(mayRespond);
+        peers.restart(Duration.ofSeconds(1));
+        await().atMost(Group.PATIENCE).until(() -> !received.isEmpty());
+        assertThat(peers.vote(1, "c", 0, 0)).isTrue();
+
+        mayRespond.complete(true);
+
+        await().atMost(Group.PATIENCE).until(() -> received.size() > 1);
+        assertThat(received).hasOnlyElementsOfType(PollRequest.class);
+        assertThat(peers.node().status().term()).isEqualTo(1);
+    }
+
     @Test
     void when_a_term_is_implausible_then_the_message_is_rejected() {
         peers.append(5, "b", 0, 0, 0, List.of());
@@ -339,6 +355,25 @@ class GuardTest {
         assertThat(outcome).succeedsWithin(Group.PATIENCE).isInstanceOf(CommitOutcome.Committed.class);
     }
 
+    @Test
+    void when_a_leader_is_deposed_while_it_is_to_be_removed_then_the_change_waits_for_the_next_leader() {
+        peers.follow(0);
+        peers.append(1, "b", 0, 0, 0, List.of());
+        peers.transferLeadership(1);
+        await().atMost(Group.PATIENCE)
+                .until(() -> peers.node().status().isLeader()
+                        && peers.node().status().hasQuorum());
+        CompletableFuture<CommitOutcome> outcome =
+                peers.node().changeMembers(new MemberChange.Remove("a"), Duration.ofSeconds(4));
+
+        peers.vote(3, "c", 1, 2);
+
+        assertThat(outcome)
+                .succeedsWithin(Group.PATIENCE)
+                .isInstanceOfSatisfying(CommitOutcome.Rejected.class, rejected -> assertThat(rejected.reason())
+                        .isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
+    }
+
     /** If messages only get through in one direction, its heartbeats would keep the others from electing a leader. */
     @Test
     void when_a_leader_receives_no_responses_then_it_stops_sending_heartbeats() throws Exception {
@@ -425,9 +460,10 @@ class GuardTest {
         peers.append(2, "c", 5, 1, 10, ForgedPeers.commands(1, 6, 5));
         awaitApplied(10);
         assertThat(peers.node().status().lastContact()).isGreaterThan(old);
+        long sent = System.nanoTime();
         peers.append(2, "c", 10, 1, 11, ForgedPeers.commands(2, 11, 1));
         awaitApplied(11);
-        assertThat(peers.node().status().lastContact()).isLessThan(old);
+        assertThat(peers.node().status().lastContact()).isLessThan(Duration.ofNanos(System.nanoTime() - sent));
     }
 
     /** Others may have committed entries that it does not have. */

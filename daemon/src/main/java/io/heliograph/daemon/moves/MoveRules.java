@@ -262,6 +262,9 @@ public final class MoveRules {
 
     private Action closeForFailover(Move move) {
         Observation old = view.get(move.from());
+        if (old == null && isGivenUp(move) && elapsed.compareTo(LIMIT) <= 0) {
+            return new Action.Await(move.from() + " does not respond"); // it did a moment ago, and can be writable
+        }
         if (old != null && isGivenUp(move)) {
             if (old.writable()) {
                 return new Action.Run(move.from(), Statement.CLOSE);

@@ -5,6 +5,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -151,7 +152,7 @@ final class FakeDatabase implements AutoCloseable {
     }
 
     /** Read-only, as its configuration says. */
-    void restart() throws IOException {
+    void restart() {
         down();
         readOnly = true;
         uptime = 1;
@@ -162,10 +163,14 @@ final class FakeDatabase implements AutoCloseable {
     }
 
     /** Unreachable, or dead. */
-    void down() throws IOException {
+    void down() {
         isDown = true;
         for (Socket each : connections.values()) {
-            each.close();
+            try {
+                each.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 
@@ -205,6 +210,9 @@ final class FakeDatabase implements AutoCloseable {
                 last = from.lastOrigin;
             }
             synchronized (this) {
+                if (isLocked || !io.equals("Yes")) {
+                    return; // since a moment
+                }
                 boolean[] isNew = {false};
                 theirs.forEach((origin, all) -> {
                     long number = isSlow ? Math.min(all, executed.getOrDefault(origin, 0L) + 1) : all;
@@ -584,9 +592,8 @@ final class FakeDatabase implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        ALL.remove(socket.getLocalPort(), this); // another server can get the port of its source
         socket.close();
-        for (Socket each : connections.values()) {
-            each.close();
-        }
+        down();
     }
 }

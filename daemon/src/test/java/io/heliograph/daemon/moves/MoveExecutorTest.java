@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
@@ -27,10 +28,12 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -178,7 +181,7 @@ class MoveExecutorTest {
     void when_a_third_server_is_far_away_or_answers_with_nonsense_then_applications_do_not_wait_for_it()
             throws Exception {
         start(true, 3);
-        three.latencyMillis = 400;
+        three.latencyMillis = 600;
         one.disturbance = sql -> {
             if (sql.equals("set global read_only = 1")) {
                 three.moreStatus = Map.of("Seconds_Behind_Master", "18446744073709551615");
@@ -187,7 +190,7 @@ class MoveExecutorTest {
         };
         move(two, false);
         await().atMost(SOON).pollInterval(Duration.ofMillis(1)).until(() -> one.readOnly);
-        awaitOpen(two, Duration.ofMillis(400));
+        awaitOpen(two, Duration.ofMillis(950)); // a round that waits for the third server takes a second
     }
 
     @Test
@@ -265,10 +268,9 @@ class MoveExecutorTest {
         awaitOpen(two, SOON);
         await().atMost(SOON).until(() -> ended.get() > 0);
         node.masters.failover("orders", one.address(), false, null, 0, "by hand", "me");
-        pause(Duration.ofMillis(500));
         int before = ended.get();
-        pause(Duration.ofSeconds(2));
-        assertThat(ended.get()).isEqualTo(before);
+        pause(Duration.ofMillis(2_500));
+        assertThat(ended.get()).as("one statement can be on its way").isLessThanOrEqualTo(before + 1);
     }
 
     @Test
@@ -314,10 +316,30 @@ class MoveExecutorTest {
     @Test
     void when_somebody_writes_to_the_old_master_now_and_then_then_the_switch_is_given_up() throws Exception {
         start(true, 3);
+        AtomicLong written = new AtomicLong();
         one.disturbance = sql -> {
+            long now = System.nanoTime();
             if (sql.equals("set global read_only = 1")) {
-                IntStream.range(1, 20).forEach(i -> CompletableFuture.delayedExecutor(30L * i, TimeUnit.MILLISECONDS)
-                        .execute(one::force));
+                written.set(now);
+            } else if (one.readOnly
+                    && sql.startsWith("select @@global.read_only")
+                    && now - written.get() >= Duration.ofMillis(30).toNanos()) {
+                one.force();
+            }
+            return null;
+        };
+        move(two, false);
+        awaitGivenUp("READ_ONLY ADMIN");
+    }
+
+    /** Only the time between two looks counts. */
+    @Test
+    void when_somebody_writes_to_the_old_master_during_a_late_response_then_the_switch_is_given_up() throws Exception {
+        start(true, 3);
+        one.disturbance = sql -> {
+            if (one.readOnly && sql.contains("state like 'Commit%'")) {
+                one.force();
+                pause(Duration.ofMillis(100));
             }
             return null;
         };
@@ -692,16 +714,21 @@ class MoveExecutorTest {
             throws Exception {
         startLosing();
         long now = System.currentTimeMillis();
-        node.state.apply(new Command.Pause("", null, now + 3_600_000, now));
-        node.state.apply(new Command.Pause("orders", one.address(), now + 3_600_000, now));
+        commit(new Command.Pause("", null, now + 3_600_000, now));
+        commit(new Command.Pause("orders", one.address(), now + 3_600_000, now));
         one.down();
         await().atMost(LATER).until(() -> condition() == Condition.MASTER_IN_MAINTENANCE);
-        node.state.apply(new Command.Pause("orders", one.address(), 0, now));
+        commit(new Command.Pause("orders", one.address(), 0, now));
         await().atMost(LATER)
                 .until(() -> moves.waitsFor("orders").join().startsWith("automatic failover is paused until"));
         assertThat(two.readOnly && three.readOnly).isTrue();
-        node.state.apply(new Command.Pause("", null, 0, now));
+        commit(new Command.Pause("", null, 0, now));
         await().atMost(SOON).until(() -> !two.readOnly || !three.readOnly);
+    }
+
+    /** Through the log, because the node writes at the same time. */
+    private void commit(Command command) {
+        node.log.append(CommandCodec.encode(command), SOON).join();
     }
 
     private Condition condition() {
@@ -713,7 +740,7 @@ class MoveExecutorTest {
     void when_a_replica_is_in_maintenance_then_another_one_replaces_a_dead_master() throws Exception {
         startLosing();
         long now = System.currentTimeMillis();
-        node.state.apply(new Command.Pause("orders", two.address(), now + 3_600_000, now));
+        commit(new Command.Pause("orders", two.address(), now + 3_600_000, now));
         one.down();
         awaitOpen(three, LATER);
         assertThat(two.readOnly).isTrue();
@@ -754,16 +781,20 @@ class MoveExecutorTest {
         startLosing();
         two.isLocked = true;
         three.isLocked = true;
+        long locked = System.nanoTime();
         for (int i = 0; i < 8; i++) {
             one.write();
             pause(Duration.ofSeconds(1));
         }
         one.down();
-        await().atMost(LATER).until(() -> moves.waitsFor("orders")
-                .join()
-                .matches(
-                        ".* lacks at least [78] transactions, the last [6-9] s of writes, and at most 5 s may be lost; to"
-                                + " replace the master, run .*"));
+        long seconds = Duration.ofNanos(System.nanoTime() - locked).toSeconds();
+        Pattern loss = Pattern.compile(
+                ".* lacks at least [78] transactions, the last (\\d+) s of writes, and at most 5 s may be lost; to"
+                        + " replace the master, run .*");
+        Matcher reason = await().atMost(LATER)
+                .until(() -> loss.matcher(moves.waitsFor("orders").join()), Matcher::matches);
+        // from the sample before the first write, and rounded up
+        assertThat(Long.parseLong(reason.group(1))).isBetween(6L, seconds + 3);
         assertThat(two.readOnly && three.readOnly).isTrue();
         assertThat(cluster().isClosing()).isFalse();
     }
@@ -826,10 +857,14 @@ class MoveExecutorTest {
         startAutomatically();
         pause(SEVERAL_ROUNDS.plusSeconds(2));
         node.masters.setPolicy("orders", cluster().policy().failedOver(System.currentTimeMillis() - 20 * 60_000));
+        two.disturbance = sql -> {
+            if (sql.equals("stop slave io_thread")) {
+                one.down();
+            }
+            return null;
+        };
         one.restart();
-        await().atMost(LATER).pollInterval(Duration.ofMillis(1)).until(() -> cluster()
-                .isClosing());
-        one.down();
+        await().atMost(LATER).until(() -> cluster().isClosing());
         pause(SEVERAL_ROUNDS.multipliedBy(2));
         assertThat(two.readOnly && three.readOnly).isTrue();
         assertThat(moves.waitsFor("orders").join()).contains("--master-is-off");

@@ -72,15 +72,31 @@ class MoveRulesTest {
                 .noneMatch(Action.Await.class::isInstance);
     }
 
+    @Test
+    void when_a_master_that_responded_is_given_up_and_misses_a_question_then_no_replica_is_named_at_once() {
+        Map<HostPort, Observation> view = Map.of(BEST, replica(MASTER, false, "a:1-9"));
+        RegisteredCluster cluster = moving(Move.Kind.CONFIRMED, Move.Phase.CLOSING, MASTER, List.of(MASTER, BEST));
+
+        assertThat(MoveRules.next(cluster, view, Preference.NONE, Duration.ZERO))
+                .containsExactly(new Action.Await(MASTER + " does not respond"));
+        assertThat(MoveRules.next(cluster, view, Preference.NONE, MoveRules.LIMIT.plusMillis(1)))
+                .containsExactly(new Action.Name(BEST));
+    }
+
     private static List<Action> next(
             Move.Kind kind, Move.Phase phase, HostPort to, Map<HostPort, Observation> view, HostPort... more) {
         return MoveRules.next(moving(kind, phase, to, more), view, Preference.NONE, Duration.ZERO);
     }
 
     private static RegisteredCluster moving(Move.Kind kind, Move.Phase phase, HostPort to, HostPort... more) {
+        return moving(kind, phase, to, List.of(), more);
+    }
+
+    private static RegisteredCluster moving(
+            Move.Kind kind, Move.Phase phase, HostPort to, List<HostPort> witnesses, HostPort... more) {
         List<HostPort> servers =
                 Stream.concat(Stream.of(MASTER, BELOW, BEST), Stream.of(more)).toList();
-        Move move = new Move(1, kind, MASTER, to, phase, null, List.of(), SemiSync.NONE, List.of(), List.of(), "", "");
+        Move move = new Move(1, kind, MASTER, to, phase, null, witnesses, SemiSync.NONE, List.of(), List.of(), "", "");
         return new RegisteredCluster(
                 "orders",
                 MASTER,

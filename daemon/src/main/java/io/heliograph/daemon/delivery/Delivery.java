@@ -113,6 +113,7 @@ public final class Delivery implements AutoCloseable {
         workers = Collections.unmodifiableMap(now);
         if (isOpen()) {
             worker.changedAll();
+            times.values().forEach(DeliveryTimes::readHistory);
         }
         if (started) {
             run(name, worker);
@@ -207,6 +208,7 @@ public final class Delivery implements AutoCloseable {
     /** The node has caught up with the leader: starts to deliver, beginning with a comparison of all heads. */
     public synchronized void open() {
         workers.values().forEach(DeliveryWorker::changedAll);
+        times.values().forEach(DeliveryTimes::readHistory);
         opened.countDown();
         LOG.info("Caught up with the leader; delivering to {}", workers.keySet());
     }

@@ -41,7 +41,7 @@ final class DeliveryTimes {
     private final Map<Revision, Pending> pending = new HashMap<>();
 
     private List<Failover> seen = List.of();
-    /** Newest failover at the first call: nobody knows when the store got it, or an older one. */
+    /** Newest failover when delivery began: nobody knows when the store got it, or an older one. */
     private Revision before = Revision.NONE;
 
     private boolean isStarted;
@@ -83,8 +83,8 @@ final class DeliveryTimes {
         });
     }
 
-    /** Adds new failovers, and removes those that are not in the history any more. */
-    private void readHistory() {
+    /** Adds new failovers, and removes those that are not in the history any more. Call it when delivery begins. */
+    synchronized void readHistory() {
         ReplicatedState now = state.get();
         List<Failover> all = now.failovers().all();
         if (!isStarted) {

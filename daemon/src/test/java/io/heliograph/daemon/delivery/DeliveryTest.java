@@ -160,7 +160,28 @@ class DeliveryTest {
         }
         await().atMost(SOON).until(() -> two.sets().equals(state.writeSets()));
         assertThat(one.sets()).isEmpty();
-        assertThat(delivery.status()).extracting(StoreStatus::pending).containsExactly(20, 0);
+        await().atMost(SOON).untilAsserted(() -> assertThat(delivery.status())
+                .extracting(StoreStatus::pending)
+                .containsExactly(20, 0));
+    }
+
+    @Test
+    void when_a_failover_happens_during_the_first_write_then_its_delivery_has_a_time() {
+        state.setMaster("orders", "db1:3306");
+        delivery.recordTimes(state.machine()::state, "mysql/master");
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        one.respondWith((store, set) -> {
+            if (isFirst.getAndSet(false)) {
+                state.setMaster("orders", "db2:3306");
+            }
+            return store.write(set);
+        });
+        delivery.open();
+        await().atMost(SOON).until(() -> !isFirst.get() && one.sets().equals(state.writeSets()));
+        await().atMost(SOON).untilAsserted(() -> assertThat(
+                        delivery.times().get("one-" + hashCode()).values())
+                .last()
+                .isNotEqualTo(DeliveryTimes.UNKNOWN));
     }
 
     private void awaitNever() {

@@ -8,6 +8,7 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,8 @@ class SecretFileTest {
     void when_the_file_changes_then_the_new_secret_is_read_and_an_empty_or_missing_file_changes_nothing()
             throws IOException {
         Path file = Files.writeString(directory.resolve("token"), " first\n");
+        // some file systems give two writes within milliseconds the same time
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
         SecretFile secret = SecretFile.open(file);
         assertThat(secret.get()).isEqualTo("first");
 

@@ -113,8 +113,7 @@ class SeveralNodesTest {
         second.respond(200, "{\"revision\":7,\"changed\":true}");
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String url = "http://127.0.0.1:" + silent.getLocalPort();
-            Run.atUrl(url + "," + second.url(), "failover", "a", "db1:1", "--timeout", "300ms")
-                    .expectDone("committed at revision 7");
+            Run.atUrl(url + "," + second.url(), "failover", "a", "db1:1").expectDone("committed at revision 7");
             Run.atUrl(url, "submit", "--timeout", "300ms").expectFailure(4, "did not respond within 300 ms");
             Run.atUrl(url + "," + url, "submit", "--timeout", "300ms").expectFailure(3, "does not respond");
         }

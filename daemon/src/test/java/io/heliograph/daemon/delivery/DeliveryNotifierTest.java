@@ -99,10 +99,10 @@ class DeliveryNotifierTest {
 
     @Test
     void when_the_timeout_is_over_then_the_result_shows_which_stores_are_complete() throws Exception {
-        long before = System.nanoTime();
         CompletableFuture<Map<String, Boolean>> later = await(Map.of("a", new Revision(7)), LONG);
-        CompletableFuture<Map<String, Boolean>> answer = await(Map.of("a", new Revision(7)), Duration.ofMillis(200));
         hold("one", "a", 7);
+        long before = System.nanoTime();
+        CompletableFuture<Map<String, Boolean>> answer = await(Map.of("a", new Revision(7)), Duration.ofMillis(200));
         assertThat(answer(answer)).isEqualTo(Map.of("one", true, "two", false));
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(200));
         assertThat(later).isNotDone();

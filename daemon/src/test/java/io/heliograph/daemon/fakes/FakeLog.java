@@ -57,6 +57,8 @@ public final class FakeLog implements ReplicatedLog {
     private volatile boolean isSilent;
     /** Runs at each barrier, which lets this node catch up. */
     public volatile Runnable whenCatchingUp = () -> {};
+    /** Runs each time that a request finds no leader, and waits. */
+    public volatile Runnable whenWaiting = () -> {};
 
     private volatile boolean isClosed;
     private long index;
@@ -154,6 +156,7 @@ public final class FakeLog implements ReplicatedLog {
                             ? "no leader within " + timeout.toMillis() + " ms"
                             : membershipStatus.note()));
         }
+        whenWaiting.run();
         Executor later = CompletableFuture.delayedExecutor(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
         return CompletableFuture.supplyAsync(() -> onLeader(action, left.minus(PAUSE), timeout), later)
                 .thenCompose(outcome -> outcome);

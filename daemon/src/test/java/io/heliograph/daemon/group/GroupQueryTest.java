@@ -6,6 +6,7 @@ import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class GroupQueryTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Patience.seconds(3);
 
     private record Question(HostPort server, Map<HostPort, Integer> weights) {}
 

@@ -9,7 +9,6 @@ import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,10 +113,9 @@ class FollowerTest {
     @Test
     void when_a_leader_is_found_while_a_write_waits_then_it_is_appended() {
         follower.log.loseLeader();
-        CompletableFuture<Reply> reply =
-                CompletableFuture.supplyAsync(() -> follower.client.call("PUT", "/v1/kv/k", "{\"value\":\"1\"}"));
-        follower.log.becomeFollower("dc1");
-        assertThat(reply.join().status()).isEqualTo(200);
+        follower.log.whenWaiting = () -> follower.log.becomeFollower("dc1");
+        Reply reply = follower.client.call("PUT", "/v1/kv/k", "{\"value\":\"1\"}");
+        assertThat(reply.status()).isEqualTo(200);
         assertThat(leader.log.appended()).isEqualTo(1);
     }
 

@@ -167,6 +167,9 @@ class HttpFuzzTest {
         for (int i = random.nextInt(3); i > 0; i--) {
             head.append(one(HEADERS)).append("\r\n");
         }
+        if (random.nextInt(4) > 0) {
+            head.append("Content-Type: application/json\r\n"); // without it, no body is parsed
+        }
         int length = random.nextInt(20) == 0 ? body.length + random.nextInt(3) - 1 : body.length;
         head.append("Connection: close\r\nContent-Length: ").append(length).append("\r\n\r\n");
         ByteArrayOutputStream all = new ByteArrayOutputStream();

@@ -26,6 +26,7 @@ import io.heliograph.daemon.topology.NamedServers;
 import io.heliograph.daemon.topology.Topology;
 import io.heliograph.kv.Owner;
 import io.heliograph.raft.GroupMember;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -105,7 +106,7 @@ public final class TestNode implements AutoCloseable {
         masters = new WriteService(
                 log,
                 state.machine()::state,
-                () -> epochs.highest(REQUEST_TIMEOUT),
+                () -> epochs.highest(Patience.seconds(5)),
                 resolver,
                 new FakeClock(),
                 "mysql/master",

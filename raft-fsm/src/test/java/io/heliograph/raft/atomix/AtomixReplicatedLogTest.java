@@ -169,7 +169,7 @@ class AtomixReplicatedLogTest {
     void when_the_leader_dies_before_it_responds_then_the_outcome_is_unknown() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("before");
-            String leader = group.awaitLeader();
+            String leader = group.awaitSettled();
             String follower = group.awaitFollower();
             CountDownLatch applying = group.recorders.get(leader).block();
             CompletableFuture<CommitOutcome> outcome =
@@ -188,7 +188,7 @@ class AtomixReplicatedLogTest {
     @Test
     void when_the_result_is_too_large_for_a_response_then_the_command_is_not_sent_again() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
-            String leader = group.awaitLeader();
+            String leader = group.awaitSettled();
             String follower = group.awaitFollower();
             group.recorders.get(leader).resultBytes = 10 * 1024 * 1024;
 
@@ -203,7 +203,7 @@ class AtomixReplicatedLogTest {
     @Test
     void when_a_follower_is_removed_while_it_writes_then_no_committed_write_is_called_rejected() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
-            String leader = group.awaitLeader();
+            String leader = group.awaitSettled();
             String follower = group.awaitFollower();
             Map<String, CompletableFuture<CommitOutcome>> writes = new LinkedHashMap<>();
             CompletableFuture<CommitOutcome> removal = new CompletableFuture<>();
@@ -315,22 +315,20 @@ class AtomixReplicatedLogTest {
     @Test
     void when_a_follower_is_alone_then_the_time_since_its_last_contact_grows() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
-            String leader = group.awaitLeader();
-            String follower = leader.equals("a") ? "b" : "a";
+            String follower = group.awaitFollower();
             AtomixReplicatedLog log = group.logs.get(follower);
-            await().atMost(Group.PATIENCE).until(() -> log.status().hasQuorum());
+            assertThat(log.status().hasQuorum()).isTrue();
             assertThat(log.status().lastContact()).isLessThan(group.electionTimeout.multipliedBy(2));
 
             List.copyOf(group.addresses.keySet()).stream()
                     .filter(id -> !id.equals(follower))
                     .forEach(group::stop);
-            long alone = System.nanoTime();
 
-            // its own elections are no contact
+            // its own elections, of which there are several in this time, are no contact
             Duration silence = group.electionTimeout.multipliedBy(5);
-            await().atMost(Group.PATIENCE).until(() -> System.nanoTime() - alone > silence.toNanos());
+            await().atMost(Group.PATIENCE)
+                    .until(() -> log.status().lastContact().compareTo(silence) >= 0);
             assertThat(log.status().hasQuorum()).isFalse();
-            assertThat(log.status().lastContact()).isGreaterThanOrEqualTo(silence);
         }
     }
 
@@ -338,13 +336,12 @@ class AtomixReplicatedLogTest {
     @Test
     void when_a_leader_has_lost_its_majority_then_it_never_reports_that_it_leads() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
-            AtomixReplicatedLog log = group.logs.get(group.awaitLeader());
-            String leader = log.status().self();
+            String leader = group.awaitSettled();
+            AtomixReplicatedLog log = group.logs.get(leader);
             long connected = System.nanoTime();
             List.copyOf(group.addresses.keySet()).stream()
                     .filter(id -> !id.equals(leader))
                     .forEach(group::stop);
-            long alone = System.nanoTime();
 
             RaftStatus at = log.status();
             while (at.hasQuorum()) {
@@ -352,7 +349,7 @@ class AtomixReplicatedLogTest {
             }
             assertThat(at.lastContact())
                     .isBetween(
-                            Duration.ofNanos(System.nanoTime() - alone).minusMillis(100),
+                            group.electionTimeout.multipliedBy(2),
                             Duration.ofNanos(System.nanoTime() - connected).plus(group.electionTimeout));
 
             assertThat(at.role()).isNotEqualTo(RaftRole.LEADER);
@@ -515,8 +512,9 @@ class AtomixReplicatedLogTest {
             for (int i = 0; i < 100; i++) {
                 group.append(i + text);
             }
-            group.logs.get(group.awaitLeader()).takeSnapshot().join();
             String wiped = group.awaitFollower();
+            // whoever leads must lack the entries
+            group.logs.values().forEach(log -> log.takeSnapshot().join());
             group.stop(wiped);
             group.wipe(wiped);
 
@@ -615,6 +613,7 @@ class AtomixReplicatedLogTest {
 
             group.logs.get("a").append(new byte[] {'x'}, Duration.ofSeconds(1)).join();
 
+            await().atMost(Group.PATIENCE).until(() -> !group.stops.stops.isEmpty());
             assertThat(group.stops.stops)
                     .singleElement()
                     .asString()

@@ -45,6 +45,7 @@ public final class Group implements AutoCloseable {
     public static final NodeIdentity.Group GROUP = new NodeIdentity.Group(1, 7);
     public static final byte[] BARRIER = new byte[0];
     public static final Duration PATIENCE = Patience.seconds(20);
+    private static final Duration ELECTION_TIMEOUT = Patience.of(Duration.ofMillis(500));
 
     /** Keeps every command in order. */
     public static final class Recorder implements RaftStateMachine {
@@ -117,9 +118,9 @@ public final class Group implements AutoCloseable {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
+            restores++;
             commands.clear();
             commands.addAll(restored);
-            restores++;
         }
     }
 
@@ -138,7 +139,7 @@ public final class Group implements AutoCloseable {
     public final Map<String, Recorder> recorders = new LinkedHashMap<>();
     public final RecordedStop stops = new RecordedStop();
     private final Path directory;
-    public Duration electionTimeout = Duration.ofMillis(500);
+    public Duration electionTimeout = ELECTION_TIMEOUT;
     /** What the stores of the next node have that starts. */
     Map<Long, Long> written = Map.of();
 
@@ -246,8 +247,27 @@ public final class Group implements AutoCloseable {
                 .orElseThrow();
     }
 
+    /** Returns the leader when all running nodes follow it, and have applied what it has committed. A leader needs only a majority. */
+    public String awaitSettled() {
+        return await().pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .atMost(PATIENCE)
+                .until(() -> currentLeader().filter(this::isFollowedByAll), Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private boolean isFollowedByAll(String id) {
+        AtomixReplicatedLog leader = logs.get(id);
+        long committed = leader.status().commitIndex();
+        return logs.values().stream()
+                .map(AtomixReplicatedLog::status)
+                .allMatch(status -> id.equals(status.leaderOrNull())
+                        && status.lastApplied() >= committed
+                        && leader.node().hasRecentResponse(status.self()));
+    }
+
     public String awaitFollower() {
-        String leader = awaitLeader();
+        String leader = awaitSettled();
         return logs.keySet().stream()
                 .filter(id -> !id.equals(leader))
                 .findFirst()

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -116,7 +115,9 @@ class MembersTest {
 
             group.start("d", group.members(), stuck);
 
-            await().atMost(Group.PATIENCE).until(() -> applying.getCount() == 0);
+            await().atMost(Group.PATIENCE)
+                    .until(() -> applying.getCount() == 0
+                            && group.logs.get("a").member("d").isPresent());
             await().during(group.electionTimeout.multipliedBy(4))
                     .atMost(Group.PATIENCE)
                     .until(() -> !group.logs.get("a").member("d").orElseThrow().voting());
@@ -311,17 +312,16 @@ class MembersTest {
             group.start("b");
             group.append("acknowledged by b");
             awaitApplied(group, "b", "acknowledged by b");
-            List<Boolean> votes = new CopyOnWriteArrayList<>();
             group.stop("b");
             group.wipe("b");
             copy(copy, group.directoryOf("b"));
             group.start("b");
 
-            await().atMost(Group.PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> {
-                boolean isVoter = group.logs.get("a").members().get(1).voting();
-                votes.add(isVoter);
-                return isVoter && votes.contains(false);
-            });
+            // a newer list in which it votes can only follow one in which it does not
+            await().atMost(Group.PATIENCE)
+                    .until(
+                            () -> group.logs.get("a").node().latestMembers(),
+                            list -> list.index() > 0 && list.members().get("b").voting());
             awaitApplied(group, "b", "acknowledged by b");
         }
     }

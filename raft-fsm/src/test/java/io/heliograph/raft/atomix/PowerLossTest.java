@@ -51,6 +51,7 @@ class PowerLossTest {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC"));
+        command.add("-Dsurefire.forkNumber=" + Integer.getInteger("surefire.forkNumber", 1)); // for its ports
         command.add("-Djava.nio.file.spi.DefaultFileSystemProvider=io.heliograph.raft.atomix.disk.RecordingProvider");
         command.addAll(
                 List.of("-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));

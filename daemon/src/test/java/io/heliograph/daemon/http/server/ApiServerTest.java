@@ -263,9 +263,12 @@ class ApiServerTest {
             Client client = new Client(port);
             await().atMost(Patience.seconds(10)).until(() -> {
                 // the server closes it soon, on a slow machine before the next request
-                silent.add(new Socket("127.0.0.1", port));
-                write(silent.get(silent.size() - 1), "GET /list HTTP/1.1\r\nHost: localhost\r\n\r\n");
-                return client.get("/list").status() == 503;
+                Socket socket = new Socket("127.0.0.1", port);
+                silent.add(socket);
+                write(socket, "GET /list HTTP/1.1\r\nHost: localhost\r\n\r\n");
+                // the first byte tells that its response has the memory
+                return socket.getInputStream().read() >= 0
+                        && client.get("/list").status() == 503;
             });
             assertThat(client.get("/x").body()).isEqualTo("here");
 

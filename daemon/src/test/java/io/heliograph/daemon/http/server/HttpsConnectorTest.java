@@ -142,18 +142,22 @@ class HttpsConnectorTest {
                         Authenticator.open())) {
             server.serve(new Router().add("GET", "/open", RouteAccess.OPEN, request -> ApiResponse.text(200, "here")));
             FileTime time = FileTime.from(Instant.parse("2030-01-01T00:00:00Z"));
-            Files.writeString(key, "half");
-            Files.setLastModifiedTime(key, time);
+            replace(key, "half", time);
             await().atMost(SOON).until(() -> !lines.messages().isEmpty());
             assertThat(get("127.0.0.1", "/open", context(false)).body()).isEqualTo("here");
-            Files.copy(KEY, key, StandardCopyOption.REPLACE_EXISTING);
-            Files.setLastModifiedTime(key, time);
+            replace(key, Files.readString(KEY), time);
             await().atMost(SOON).until(() -> lines.messages().contains("HTTP certificate reloaded: " + certificate));
             assertThat(lines.messages())
                     .filteredOn(line -> line.startsWith("HTTP certificate not reloaded"))
                     .hasSize(1);
             assertThat(get("127.0.0.1", "/open", context(false)).body()).isEqualTo("here");
         }
+    }
+
+    /** In one step: the server would report each state in between. */
+    private static void replace(Path file, String text, FileTime time) throws IOException {
+        Path next = Files.writeString(file.resolveSibling("next"), text);
+        Files.move(Files.setLastModifiedTime(next, time), file, StandardCopyOption.ATOMIC_MOVE);
     }
 
     @Test

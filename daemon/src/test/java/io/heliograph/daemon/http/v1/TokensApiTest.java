@@ -1,7 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.Authenticator;
@@ -12,8 +11,8 @@ import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.masters.TokenUse;
-import io.heliograph.testing.Patience;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
@@ -28,8 +27,10 @@ class TokensApiTest {
     private static final String ADMINS = "admin.secret";
 
     private final AtomicReference<TestNode> started = new AtomicReference<>();
+    private volatile Duration ahead = Duration.ZERO;
     private final Authenticator authenticator = Authenticator.requiring(
-            () -> Objects.requireNonNull(started.get()).tokens.get(), InstantSource.system());
+            () -> Objects.requireNonNull(started.get()).tokens.get(),
+            () -> Instant.now().plus(ahead));
     private TestNode node;
 
     @BeforeEach
@@ -118,12 +119,14 @@ class TokensApiTest {
 
     @Test
     void when_a_token_has_expired_then_the_response_says_so() {
-        String token = create("{\"name\":\"hook\",\"role\":\"write\",\"expiresIn\":\"1s\"}")
+        String token = create("{\"name\":\"hook\",\"role\":\"write\",\"expiresIn\":\"1h\"}")
                 .json()
                 .path("token")
                 .asText();
+        ahead = Duration.ofMinutes(59);
         assertThat(failover("orders", token)).isEqualTo(200);
-        await().atMost(Patience.seconds(10)).until(() -> failover("orders", token) == 401);
+        ahead = Duration.ofMinutes(61);
+        assertThat(failover("orders", token)).isEqualTo(401);
         assertThat(call("GET", "/v1/clusters", token, "").detail()).contains("the token hook expired at 20");
     }
 

@@ -149,6 +149,7 @@ class WriteHandlerTest {
     @Test
     void when_a_member_accepts_the_query_and_never_responds_then_the_wait_ends_in_time() {
         trio.open();
+        assertThat(put(trio.dc1, "wait=all&timeout=20s").status()).isEqualTo(200); // the same value follows
         trio.dc3.log.becomeSilent();
         long before = System.nanoTime();
         expect(

@@ -11,6 +11,7 @@ import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +69,7 @@ class MasterMoveIT extends MoveFixture {
         databases.run(1, "grant all on *.* to " + MariaDbReplicas.APPLICATION + "@'%'");
         try (WritingApplication application = application()) {
             application.awaitWrites(20);
+            startHeartbeat();
 
             CliResult result = move("--to", address(2));
 
@@ -77,6 +79,21 @@ class MasterMoveIT extends MoveFixture {
             assertThat(watch().path("master").asText()).isEqualTo(address(1));
             application.awaitWrites(20);
         }
+    }
+
+    /** Writes in a loop of the master until it stops. A pause of this process can be longer than a switch looks for writes. */
+    private void startHeartbeat() throws SQLException {
+        databases.run(1, "create table beats (i serial)");
+        new Thread(() -> {
+                    try {
+                        databases.run(
+                                1, "begin not atomic loop insert into beats values (); do sleep(0.005); end loop; end");
+                    } catch (SQLException e) {
+                        // the server has stopped
+                    }
+                })
+                .start();
+        await().atMost(SOON).until(() -> Integer.parseInt(ask(1, "select count(*) from beats")) > 1);
     }
 
     @Test

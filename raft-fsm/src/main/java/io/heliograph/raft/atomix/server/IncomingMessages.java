@@ -301,8 +301,12 @@ final class IncomingMessages {
 
     /** Rejects pre-votes while a leader is active (Ongaro's dissertation, sections 4.2.3 and 9.6). */
     private boolean grantsPreVote(PollRequest request) {
-        boolean hasLeader = raft.getRole() == Role.LEADER ? leadsWithQuorum.getAsBoolean() : hearsLeader(0.8);
-        return !hasLeader && isUpToDate(request.lastLogIndex(), request.lastLogTerm());
+        return !hasLeader() && isUpToDate(request.lastLogIndex(), request.lastLogTerm());
+    }
+
+    /** Whether a leader is active, or this node has just voted for one. */
+    boolean hasLeader() {
+        return raft.getRole() == Role.LEADER ? leadsWithQuorum.getAsBoolean() : hearsLeader(0.8);
     }
 
     private boolean isUpToDate(long lastIndex, long lastTerm) {

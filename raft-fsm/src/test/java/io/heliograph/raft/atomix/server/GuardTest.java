@@ -34,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends messages to one real node in orders in which the library alone breaks a rule of Raft. See docs/guard.md. */
 class GuardTest {
@@ -106,8 +108,13 @@ class GuardTest {
     }
 
     /** The library alone would depose the leader that it has just elected. */
-    @Test
-    void when_a_node_votes_for_another_while_it_asks_for_pre_votes_then_it_starts_no_election() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_node_votes_for_another_while_it_asks_for_pre_votes_then_it_starts_no_election(boolean knowsTerm)
+            throws Exception {
+        if (knowsTerm) {
+            peers.append(1, "c", 9, 1, 0, List.of());
+        }
         CompletableFuture<Boolean> mayRespond = new CompletableFuture<>();
         List<RaftRequest> received = peers.grantOnePreVote(mayRespond);
         peers.restart(Duration.ofSeconds(1));

@@ -205,6 +205,8 @@ public final class TopologyMonitor implements AutoCloseable {
     private final ExecutorService writers;
 
     private long term = -1;
+    /** When the nodes were asked in this round. Their reports say nothing about the time since then. */
+    private long roundNanos;
     /** When a node that does not lead compares again. */
     private long restedNanos;
 
@@ -399,13 +401,13 @@ public final class TopologyMonitor implements AutoCloseable {
                         .thenComparingLong(alias -> progress(alias).turnNanos()))
                 .limit(MAX_COMPARED)
                 .collect(Collectors.toSet());
-        long started = clock.getAsLong();
-        requested.forEach(alias -> progress(alias).comparedNanos = started);
+        roundNanos = clock.getAsLong();
+        requested.forEach(alias -> progress(alias).comparedNanos = roundNanos);
         List<Report> reports = group.reports(requested);
         note(watched.values(), reports);
         for (String alias : requested) {
             try {
-                compare(Objects.requireNonNull(watched.get(alias)), reports, started);
+                compare(Objects.requireNonNull(watched.get(alias)), reports);
             } catch (RuntimeException e) {
                 // the answers of one cluster must not keep others from getting a new master
                 LOG.warn("Cannot compare the observations of cluster {}; retrying: {}", alias, e.toString());
@@ -413,18 +415,18 @@ public final class TopologyMonitor implements AutoCloseable {
         }
     }
 
-    private void compare(RegisteredCluster cluster, List<Report> reports, long started) {
+    private void compare(RegisteredCluster cluster, List<Report> reports) {
         Progress progress = progress(cluster.alias());
         List<Map<HostPort, Observation>> own = reports.stream()
                 .map(report -> report.clusters().getOrDefault(cluster.alias(), Map.of()))
                 .filter(report -> !report.isEmpty())
                 .toList();
-        long sinceRevision = started - progress.revisedNanos;
-        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own, started)) {
+        long sinceRevision = roundNanos - progress.revisedNanos;
+        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own, roundNanos)) {
             return;
         }
         List<HostPort> servers = cluster.watch().orElseThrow().servers();
-        long freshNanos = Math.min(FRESH.toNanos(), sinceRevision) - (clock.getAsLong() - started);
+        long freshNanos = Math.min(FRESH.toNanos(), sinceRevision) - (clock.getAsLong() - roundNanos);
         decide(
                 cluster,
                 TopologyView.merge(servers, own, Duration.ofNanos(freshNanos).toMillis(), group.voters())
@@ -722,11 +724,9 @@ public final class TopologyMonitor implements AutoCloseable {
                 && mustRemember(known, before, state.get().level())) {
             remember(cluster, known, false);
         } else if (proposal != null
-                && now.isAgreed(clock.getAsLong())
+                && now.isAgreed(roundNanos)
                 && view.isNewerThan(
-                        Duration.ofNanos(clock.getAsLong() - now.proposedNanos())
-                                .toMillis(),
-                        proposal)) {
+                        Duration.ofNanos(roundNanos - now.proposedNanos()).toMillis(), proposal)) {
             write(progress, () -> publish(cluster, proposal));
         }
     }
@@ -772,7 +772,7 @@ public final class TopologyMonitor implements AutoCloseable {
         long since = progress.goneSince == null ? clock.getAsLong() : progress.goneSince;
         progress.goneSince = since;
         progress.lostSince = since;
-        boolean isDue = clock.getAsLong() - since >= blankAfter.toNanos();
+        boolean isDue = roundNanos - since >= blankAfter.toNanos();
         if (isDue) {
             write(progress, () -> {
                 if (writes.blank(cluster.alias(), cluster.revision().value()) instanceof WriteOutcome.Committed done

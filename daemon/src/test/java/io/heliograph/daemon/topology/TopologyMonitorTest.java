@@ -172,6 +172,17 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
+    void when_a_node_responds_late_then_that_time_is_no_time_of_agreement() {
+        promote();
+        rounds(1);
+        meanwhile = () -> nanos += Duration.ofSeconds(1).toNanos();
+        monitor.round();
+        assertThat(master()).isEqualTo(DB1);
+        rounds(1);
+        assertThat(master()).isEqualTo(DB2);
+    }
+
+    @Test
     void when_a_failover_tool_names_another_server_then_it_does_not_count() {
         promote();
         named = Map.of("orders", DB3);

@@ -181,7 +181,7 @@ class MoveExecutorTest {
     void when_a_third_server_is_far_away_or_answers_with_nonsense_then_applications_do_not_wait_for_it()
             throws Exception {
         start(true, 3);
-        three.latencyMillis = 600;
+        three.latencyMillis = 300;
         one.disturbance = sql -> {
             if (sql.equals("set global read_only = 1")) {
                 three.moreStatus = Map.of("Seconds_Behind_Master", "18446744073709551615");
@@ -190,7 +190,7 @@ class MoveExecutorTest {
         };
         move(two, false);
         await().atMost(SOON).pollInterval(Duration.ofMillis(1)).until(() -> one.readOnly);
-        awaitOpen(two, Duration.ofMillis(950)); // a round that waits for the third server takes a second
+        awaitOpen(two, Duration.ofMillis(550)); // a question to the third server takes 600 ms
     }
 
     @Test
@@ -681,9 +681,14 @@ class MoveExecutorTest {
         await().atMost(LATER).pollInterval(Duration.ofMillis(10)).until(() -> moves.waitsFor("orders")
                 .join()
                 .startsWith("the store consul of dc1 still names " + one.address()));
+        pause(Duration.ofMillis(500));
         assertThat(two.readOnly && three.readOnly).isTrue();
+        long delivered = System.nanoTime();
         undelivered = List.of();
         await().atMost(SOON).until(() -> !two.readOnly || !three.readOnly);
+        assertThat(Duration.ofNanos(System.nanoTime() - delivered))
+                .as("time for the proxies")
+                .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
     }
 
     @ParameterizedTest

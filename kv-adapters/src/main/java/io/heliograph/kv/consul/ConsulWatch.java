@@ -27,6 +27,7 @@ final class ConsulWatch {
 
     private static final Duration QUIET_WAIT = Duration.ofMinutes(1);
     private static final Duration SHORT_WAIT = Duration.ofSeconds(1);
+    private static final Duration FIRST_RESPONSE = Duration.ofSeconds(2);
     private static final int MAX_OWN = 1_000;
     private static final int RETRY_SECONDS = 10;
 
@@ -53,10 +54,18 @@ final class ConsulWatch {
         own.add(index);
     }
 
-    /** As {@link io.heliograph.kv.StoreAdapter#watch}; reports the path, not the changed key. */
+    /**
+     * As {@link io.heliograph.kv.StoreAdapter#watch}; reports the path, not the changed key. Waits a moment for the first response for each new
+     * path, because earlier changes are not reported.
+     */
     void watch(Collection<String> paths, Consumer<String> changed) {
         wanted = Set.copyOf(paths);
-        wanted.stream().filter(watched::add).forEach(path -> ask(path, 0, 0, changed));
+        CompletableFuture.allOf(wanted.stream()
+                        .filter(watched::add)
+                        .map(path -> ask(path, 0, 0, changed))
+                        .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, FIRST_RESPONSE.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Ends all queries. */
@@ -69,17 +78,20 @@ final class ConsulWatch {
      *
      * @param index the path's last known index, 0 for none
      * @param open an index that was not looked at yet, 0 for none
+     * @return whether Consul responded to this query
      */
-    private void ask(String path, long index, long open, Consumer<String> changed) {
+    private CompletableFuture<Boolean> ask(String path, long index, long open, Consumer<String> changed) {
         if (!wanted.contains(path)) {
             watched.remove(path);
-            return;
+            return CompletableFuture.completedFuture(false);
         }
+        CompletableFuture<Boolean> responded = new CompletableFuture<>();
         long sentNanos = System.nanoTime();
         Duration wait = open == 0 ? QUIET_WAIT : SHORT_WAIT;
         http.awaitChange(path, index, wait, new KeyIndexes() {
             @Override
             public void received(long next) {
+                responded.complete(true);
                 // after a restore, Consul first repeats the old index early, then responds with a lower one, which can
                 // be ours
                 boolean isRestored =
@@ -102,10 +114,12 @@ final class ConsulWatch {
 
             @Override
             public void failed() {
+                responded.complete(false);
                 changed.accept(path); // a check finds out whether Consul is down
                 CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
                         .execute(() -> ask(path, index, 0, changed));
             }
         });
+        return responded;
     }
 }

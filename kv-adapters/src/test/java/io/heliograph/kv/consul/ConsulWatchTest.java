@@ -69,6 +69,17 @@ class ConsulWatchTest {
         consul.stop(0);
     }
 
+    /** The caller compares the keys next. A change between that and the first response would never be reported. */
+    @Test
+    void when_a_path_is_watched_then_the_call_waits_for_the_first_response() {
+        responses.add(new Response(300, 400));
+        long before = System.nanoTime();
+
+        new ConsulWatch(http).watch(List.of("mysql"), changed::add);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(300));
+    }
+
     @Test
     void when_a_snapshot_with_an_older_write_of_this_node_is_restored_then_that_is_a_change() {
         ConsulWatch watch = new ConsulWatch(http);

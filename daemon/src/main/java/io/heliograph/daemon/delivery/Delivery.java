@@ -310,7 +310,7 @@ public final class Delivery implements AutoCloseable {
         Map<String, Map<Revision, Instant>> all = new LinkedHashMap<>();
         workers.forEach((name, worker) -> {
             DeliveryTimes own = times.get(name);
-            if (own != null) {
+            if (own != null && isOpen()) {
                 // a caller can learn of a delivery before the worker has recorded it
                 own.update(worker::isHeld);
             }

@@ -76,11 +76,11 @@ final class StoreHealth {
 
     /** The store did not respond. */
     void failed(String cause) {
+        lastError = cause; // first: whoever sees the state must see its reason
         if (!isDown && !isRetired) {
             isDown = true;
             LOG.warn("Store {} is down: {}; retrying", store, cause);
         }
-        lastError = cause;
     }
 
     /** Another client changed the head at the same time. The worker retries soon. */
@@ -90,8 +90,8 @@ final class StoreHealth {
 
     /** The store rejected a write set. Logs each reason once, until no head is rejected any more. */
     void rejected(HeadState head, WriteSet set, String reason, long retrySeconds) {
-        mark(head, null, reason);
         lastError = head.name + ": " + reason;
+        mark(head, null, reason);
         if (logged.size() < MAX_REASONS && logged.add(reason)) {
             LOG.warn(
                     "Store {} rejects {} at revision {}: {}; retrying in {} s. Further rejections for this reason are not"

@@ -168,20 +168,26 @@ class DeliveryTest {
     @Test
     void when_a_failover_happens_during_the_first_write_then_its_delivery_has_a_time() {
         state.setMaster("orders", "db1:3306");
-        delivery.recordTimes(state.machine()::state, "mysql/master");
         AtomicBoolean isFirst = new AtomicBoolean(true);
-        one.respondWith((store, set) -> {
+        FakeStore first = new FakeStore();
+        first.respondWith((store, set) -> {
             if (isFirst.getAndSet(false)) {
                 state.setMaster("orders", "db2:3306");
             }
             return store.write(set);
         });
-        delivery.open();
-        await().atMost(SOON).until(() -> !isFirst.get() && one.sets().equals(state.writeSets()));
-        await().atMost(SOON).untilAsserted(() -> assertThat(
-                        delivery.times().get("one-" + hashCode()).values())
-                .last()
-                .isNotEqualTo(DeliveryTimes.UNKNOWN));
+        try (Delivery timed = new Delivery(state::desired, () -> FakeStore.OWNER, new Attempts())) {
+            state.setListeners(timed::changed, timed::changedAll);
+            timed.put("first", "fake", first, KeyLayout.CLASSIC, DriftSettings.DEFAULT);
+            timed.recordTimes(state.machine()::state, "mysql/master");
+            timed.start();
+            timed.open();
+            await().atMost(SOON).until(() -> !isFirst.get() && first.sets().equals(state.writeSets()));
+            await().atMost(SOON)
+                    .untilAsserted(() -> assertThat(timed.times().get("first").values())
+                            .last()
+                            .isNotEqualTo(DeliveryTimes.UNKNOWN));
+        }
     }
 
     private void awaitNever() {

@@ -123,7 +123,8 @@ class DriftIT {
         for (String store : new String[] {"consul", "zk", "maria", "pg"}) {
             awaitPort(store);
         }
-        assertThat(metric("heliograph_drift_repairs_total{store=\"consul\"}")).isNotEqualTo("none");
+        await().atMost(DataCentres.SOON).until(() -> metric("heliograph_drift_repairs_total{store=\"consul\"}")
+                .matches(".* [1-9][0-9.]*"));
     }
 
     @Test
@@ -146,7 +147,8 @@ class DriftIT {
     void when_drift_is_alert_then_a_manual_change_stays_and_is_reported_until_the_next_write() {
         alerting.put(PORT, "1");
 
-        await().atMost(DataCentres.SOON).until(() -> sum("drifted") == 1);
+        await().atMost(DataCentres.SOON)
+                .until(() -> node.store("alerting").path("drifted").asInt() == 1 && sum("drifted") == 1);
         assertThat(stored("alerting")).isEqualTo("1");
         assertThat(metric("heliograph_store_drifted{store=\"alerting\"}"))
                 .isEqualTo("heliograph_store_drifted{store=\"alerting\"} 1.0");

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.watch.KeyWatcher;
-import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -54,7 +53,7 @@ final class FailoverLatency {
     void assertNotSlower(Collection<KeyWatcher> healthy) {
         for (int i = 0; i < FAILOVERS; i++) {
             assertThat(failOver(healthy))
-                    .isLessThan(baseline.multipliedBy(FACTOR).plus(Patience.of(TOLERANCE)));
+                    .isLessThan(baseline.multipliedBy(FACTOR).plus(TOLERANCE));
         }
     }
 

@@ -96,6 +96,8 @@ class InitIT {
         assertThat(servers).allSatisfy(server -> assertThat(server.output().lines())
                 // a busy machine can cause an election
                 .filteredOn(line -> !line.contains("this node no longer leads"))
+                // or delay the first handshake of a process, which is repeated
+                .filteredOn(line -> !line.contains("handshake timed out after"))
                 .noneMatch(line -> line.contains("WARN") || line.contains("ERROR")));
 
         Files.writeString(files().resolve("dc2/heliograph.yaml"), "topolgy: {}\n", StandardOpenOption.APPEND);

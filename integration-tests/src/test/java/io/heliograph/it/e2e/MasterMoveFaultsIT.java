@@ -144,6 +144,9 @@ class MasterMoveFaultsIT extends MoveFixture {
         }
         try (WritingApplication application = application()) {
             application.awaitWrites(50);
+            await("the replica").atMost(SOON).untilAsserted(() -> assertThat(
+                            problems(Map.of("to", address(2), "check", true)))
+                    .isEqualTo("[]"));
             HeliographNode leader = group.awaitLeader();
             CompletableFuture<JsonResponse> moving =
                     CompletableFuture.supplyAsync(() -> move(Map.of("to", address(2))));

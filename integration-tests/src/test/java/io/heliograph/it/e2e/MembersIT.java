@@ -74,6 +74,8 @@ class MembersIT {
                 .build()) {
             List<HeliographNode> three = start(group, "dc1", "dc2", "dc3");
             HeliographNode leader = group.awaitLeaderAmong(three);
+            // a new group accepts no write before a majority has a vote
+            await().atMost(DataCentres.SOON).until(() -> voters(leader).size() == 3);
             HeliographNode dead = three.stream()
                     .filter(node -> !node.equals(leader))
                     .findFirst()

@@ -45,8 +45,9 @@ class OutagesIT {
                 .path("state")
                 .asText()
                 .equals("down"));
-        assertThat(centres.node("dc2").store("internal").path("pending").asInt())
-                .isZero();
+        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
+                        centres.node("dc2").store("internal").path("pending").asInt())
+                .isZero());
 
         centres.consul("dc2").restart();
         centres.awaitMaster("down", "127.0.0.22:3306", List.of("dc2"));

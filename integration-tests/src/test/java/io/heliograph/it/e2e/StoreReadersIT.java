@@ -39,7 +39,7 @@ class StoreReadersIT {
     static void start() {
         stores = NodeWithAllStores.start(
                 (name, config) -> config.put("timeout", "2s"),
-                group -> group.electionTimeout(Duration.ofMillis(250)).snapshotAfterFailover(Duration.ofMillis(500)));
+                group -> group.snapshotAfterFailover(Duration.ofMillis(500)));
     }
 
     @AfterAll

@@ -126,11 +126,23 @@ class ConsulQuorumIT {
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(maxDuration(SHORT_TIMEOUT));
     }
 
+    /** The first response counts: servers that have just returned can be late. */
+    private static void assertStored(StoreAdapter store, WriteSet set) {
+        assertThat(byKey(Awaitility.await()
+                        .atMost(RECOVERY)
+                        .ignoreExceptionsInstanceOf(StoreException.class)
+                        .until(() -> store.read(set.head()), entries -> true)))
+                .isEqualTo(stored(set));
+    }
+
     private static void assertDelivered(StoreAdapter store, WriteSet set) {
-        Awaitility.await().atMost(RECOVERY).untilAsserted(() -> {
-            assertThat(deliver(store, set).get(0).type()).isIn(SteadyWrites.CONFIRMED);
-            assertThat(byKey(store.read(set.head()))).isEqualTo(stored(set));
-        });
+        Awaitility.await()
+                .atMost(RECOVERY)
+                .ignoreExceptionsInstanceOf(StoreException.class)
+                .untilAsserted(() -> {
+                    assertThat(deliver(store, set).get(0).type()).isIn(SteadyWrites.CONFIRMED);
+                    assertThat(byKey(store.read(set.head()))).isEqualTo(stored(set));
+                });
     }
 
     @Test
@@ -243,7 +255,7 @@ class ConsulQuorumIT {
         } finally {
             consul.heal();
         }
-        assertThat(byKey(store.read("behind/a"))).isEqualTo(stored(newest));
+        assertStored(store, newest);
     }
 
     @Test
@@ -285,7 +297,7 @@ class ConsulQuorumIT {
             through.finish();
             past.finish();
         }
-        assertThat(byKey(reader.read("hanging/c"))).isEqualTo(stored(newer));
+        assertStored(reader, newer);
     }
 
     private static void awaitNoLeader(ConsulServer agent) {

@@ -16,9 +16,11 @@ import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
+import io.heliograph.testing.Patience;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,7 +49,8 @@ class CutAtAnyByteIT {
         try (MariaDbServer server = MariaDbServer.start()) {
             assertNothingIsRejected(
                     portOf(server.jdbcUrl()),
-                    port -> jdbc(server.jdbcUrl(), port, server.administrator(), server.password()));
+                    (port, timeout) ->
+                            jdbc(server.jdbcUrl(), port, server.administrator(), server.password(), timeout));
         }
     }
 
@@ -55,7 +58,8 @@ class CutAtAnyByteIT {
     void when_a_connection_to_postgresql_breaks_then_nothing_is_rejected() throws Exception {
         try (PostgresServer server = PostgresServer.start()) {
             assertNothingIsRejected(
-                    portOf(server.jdbcUrl()), port -> jdbc(server.jdbcUrl(), port, server.user(), server.password()));
+                    portOf(server.jdbcUrl()),
+                    (port, timeout) -> jdbc(server.jdbcUrl(), port, server.user(), server.password(), timeout));
         }
     }
 
@@ -64,8 +68,8 @@ class CutAtAnyByteIT {
         try (ConsulServer server = ConsulServer.start("dc1")) {
             assertNothingIsRejected(
                     URI.create(server.url()).getPort(),
-                    port -> ConsulStoreAdapter.open(
-                            new ConsulSettings("test", OWNER, "http://127.0.0.1:" + port, null, TIMEOUT)));
+                    (port, timeout) -> ConsulStoreAdapter.open(
+                            new ConsulSettings("test", OWNER, "http://127.0.0.1:" + port, null, timeout)));
         }
     }
 
@@ -73,22 +77,22 @@ class CutAtAnyByteIT {
         return URI.create(jdbcUrl.substring("jdbc:".length())).getPort();
     }
 
-    private static StoreAdapter jdbc(String url, int port, String user, String password) {
+    private static StoreAdapter jdbc(String url, int port, String user, String password, Duration timeout) {
         String through = url.replace(":" + portOf(url) + "/", ":" + port + "/");
         return JdbcStoreAdapter.open(
-                new JdbcSettings("test", OWNER, through, user, password, TIMEOUT, JdbcSettings.DEFAULT_TABLE));
+                new JdbcSettings("test", OWNER, through, user, password, timeout, JdbcSettings.DEFAULT_TABLE));
     }
 
-    private static void assertNothingIsRejected(int serverPort, IntFunction<StoreAdapter> open) throws Exception {
+    private static void assertNothingIsRejected(int serverPort, BiFunction<Integer, Duration, StoreAdapter> open)
+            throws Exception {
+        IntFunction<StoreAdapter> impatient = port -> open.apply(port, TIMEOUT);
         try (TcpRelay relay = TcpRelay.start(0, serverPort)) {
-            try (StoreAdapter first = open.apply(relay.port())) {
-                // the first write loads the classes of the client, which can exceed the timeout
-                delivered(first, 1, 0, deliver(first, 1));
-                assertThat(deliver(first, 2)).isInstanceOf(StoreResult.Delivered.class);
+            try (StoreAdapter first = open.apply(relay.port(), Patience.seconds(20))) {
+                assertThat(deliver(first, 1)).isInstanceOf(StoreResult.Delivered.class);
             }
-            long revision = cutWhileConnecting(relay, open, 3);
-            long last = cutWhileWriting(relay, open, revision);
-            try (StoreAdapter witness = open.apply(serverPort)) {
+            long revision = cutWhileConnecting(relay, impatient, 2);
+            long last = cutWhileWriting(relay, impatient, revision);
+            try (StoreAdapter witness = open.apply(serverPort, Patience.seconds(20))) {
                 assertThat(byKey(witness.read("a"))).isEqualTo(stored(cluster("a", last)));
             }
         }

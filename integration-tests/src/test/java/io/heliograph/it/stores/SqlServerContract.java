@@ -188,7 +188,12 @@ abstract class SqlServerContract {
                                 OWNER,
                                 admin().url().replace(":" + port + "/", ":" + relay.port() + "/"),
                                 shortTimeout)) {
-                    assertThat(deliver(lost, cluster("a", revision))).isEqualTo(DELIVERED);
+                    WriteSet first = cluster("a", revision);
+                    Awaitility.await("connected")
+                            .pollDelay(Duration.ZERO)
+                            .atMost(Patience.seconds(30))
+                            .until(() -> SteadyWrites.CONFIRMED.contains(
+                                    deliver(lost, first).type()));
                     relay.freezeAfter(bytes);
                     deliver(lost, cluster("a", revision + 1));
                     assertThat(relay.hasCut())

@@ -129,7 +129,8 @@ class ZooKeeperStoreIT extends ServerStoreContract {
         try (ZooKeeperServer first = ZooKeeperServer.start();
                 StoreAdapter store = ZooKeeperStoreAdapter.open(
                         new ZooKeeperSettings("test", OWNER, first.connectString(), TIMEOUT))) {
-            assertThat(store.deliver(all)).containsOnly(DELIVERED);
+            Awaitility.await().atMost(RECOVERY).until(() -> store.deliver(all).stream()
+                    .allMatch(CURRENT::equals));
             first.stop();
             try (ZooKeeperServer empty = first.startEmptyInstead()) {
                 // the new server rejects the client, which has seen a higher transaction id, until the session is

@@ -119,7 +119,7 @@ class AtomixReplicatedLogTest {
     private static CommitOutcome appendOn(Group group, String id, String command) {
         return group.logs
                 .get(id)
-                .append(command.getBytes(StandardCharsets.UTF_8), Duration.ofSeconds(5))
+                .append(command.getBytes(StandardCharsets.UTF_8), group.electionTimeout.multipliedBy(10))
                 .join();
     }
 
@@ -323,12 +323,15 @@ class AtomixReplicatedLogTest {
             List.copyOf(group.addresses.keySet()).stream()
                     .filter(id -> !id.equals(follower))
                     .forEach(group::stop);
+            long alone = System.nanoTime();
 
-            // its own elections, of which there are several in this time, are no contact
+            // its own elections are no contact; the first is after an election timeout, the last heartbeat before
             Duration silence = group.electionTimeout.multipliedBy(5);
             await().atMost(Group.PATIENCE)
-                    .until(() -> log.status().lastContact().compareTo(silence) >= 0);
+                    .until(() -> System.nanoTime() - alone
+                            > silence.plus(group.electionTimeout.dividedBy(2)).toNanos());
             assertThat(log.status().hasQuorum()).isFalse();
+            assertThat(log.status().lastContact()).isGreaterThanOrEqualTo(silence);
         }
     }
 

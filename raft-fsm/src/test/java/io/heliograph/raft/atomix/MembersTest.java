@@ -57,7 +57,7 @@ class MembersTest {
             group.start("c");
 
             // c asks b for its vote, and b does not know any more what it acknowledged
-            await().during(Duration.ofSeconds(3))
+            await().during(group.electionTimeout.multipliedBy(6))
                     .atMost(Group.PATIENCE)
                     .until(() -> group.currentLeader().isEmpty()
                             && group.logs.get("b").status().role() == RaftRole.INACTIVE

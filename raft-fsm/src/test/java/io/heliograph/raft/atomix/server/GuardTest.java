@@ -55,6 +55,15 @@ class GuardTest {
         peers.close();
     }
 
+    /** Lets the node lead in term 2, and commit. */
+    private void lead() {
+        peers.append(1, "b", 0, 0, 0, List.of());
+        peers.transferLeadership(1);
+        await().atMost(Group.PATIENCE)
+                .until(() -> peers.node().status().isLeader()
+                        && peers.node().status().hasQuorum());
+    }
+
     private void awaitApplied(int count) {
         await().atMost(Group.PATIENCE).until(() -> peers.applied().size() == count);
         assertThat(peers.stops()).isEmpty();
@@ -346,11 +355,7 @@ class GuardTest {
         CompletableFuture<Boolean> mayRespond = new CompletableFuture<>();
         peers.follow(0);
         peers.followOnOther(mayRespond);
-        peers.append(1, "b", 0, 0, 0, List.of());
-        peers.transferLeadership(1);
-        await().atMost(Group.PATIENCE)
-                .until(() -> peers.node().status().isLeader()
-                        && peers.node().status().hasQuorum());
+        lead();
 
         CompletableFuture<CommitOutcome> outcome =
                 peers.node().changeMembers(new MemberChange.Remove("b"), Group.PATIENCE);
@@ -365,11 +370,7 @@ class GuardTest {
     @Test
     void when_a_leader_is_deposed_while_it_is_to_be_removed_then_the_change_waits_for_the_next_leader() {
         peers.follow(0);
-        peers.append(1, "b", 0, 0, 0, List.of());
-        peers.transferLeadership(1);
-        await().atMost(Group.PATIENCE)
-                .until(() -> peers.node().status().isLeader()
-                        && peers.node().status().hasQuorum());
+        lead();
         CompletableFuture<CommitOutcome> outcome =
                 peers.node().changeMembers(new MemberChange.Remove("a"), Duration.ofSeconds(4));
 

@@ -190,6 +190,23 @@ class DeliveryTest {
         }
     }
 
+    /** A restarted node applies old failovers again. */
+    @Test
+    void when_times_are_read_before_the_node_has_caught_up_then_replayed_failovers_get_no_time() {
+        try (Delivery timed = new Delivery(state::desired, () -> FakeStore.OWNER, new Attempts())) {
+            timed.put("replayed", "fake", new FakeStore(), KeyLayout.CLASSIC, DriftSettings.DEFAULT);
+            timed.recordTimes(state.machine()::state, "mysql/master");
+            timed.start();
+            assertThat(timed.times().get("replayed")).isEmpty();
+            state.setMaster("orders", "db1:3306");
+            state.setMaster("orders", "db2:3306");
+            timed.open();
+            await().atMost(SOON)
+                    .untilAsserted(() ->
+                            assertThat(timed.times().get("replayed").values()).containsOnly(DeliveryTimes.UNKNOWN));
+        }
+    }
+
     private void awaitNever() {
         try {
             never.await();

@@ -444,6 +444,17 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
+    void when_a_node_responds_late_then_that_time_does_not_count_for_empty_keys() {
+        lose();
+        rounds(19);
+        meanwhile = () -> nanos += Duration.ofSeconds(1).toNanos();
+        rounds(1);
+        assertThat(isBlank()).isFalse();
+        rounds(1);
+        assertThat(isBlank()).isTrue();
+    }
+
+    @Test
     void when_a_person_names_a_master_that_still_starts_then_its_keys_stay_for_as_long_as_those_of_others() {
         lose();
         rounds(22);

@@ -422,7 +422,7 @@ public final class TopologyMonitor implements AutoCloseable {
                 .filter(report -> !report.isEmpty())
                 .toList();
         long sinceRevision = roundNanos - progress.revisedNanos;
-        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own, roundNanos)) {
+        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own)) {
             return;
         }
         List<HostPort> servers = cluster.watch().orElseThrow().servers();
@@ -462,13 +462,13 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /** Whether the nodes have asked the master since its publication, and all other servers once. */
-    private static boolean isAsked(
-            RegisteredCluster cluster, Progress progress, List<Map<HostPort, Observation>> reports, long started) {
+    private boolean isAsked(RegisteredCluster cluster, Progress progress, List<Map<HostPort, Observation>> reports) {
         List<HostPort> servers = cluster.watch().orElseThrow().servers();
         HostPort master = cluster.master().address();
         progress.isComplete |=
                 servers.stream().allMatch(server -> reports.stream().anyMatch(report -> report.containsKey(server)));
-        long sinceRevision = Duration.ofNanos(started - progress.revisedNanos).toMillis();
+        long sinceRevision =
+                Duration.ofNanos(roundNanos - progress.revisedNanos).toMillis();
         return progress.isComplete
                 && (!servers.contains(master)
                         || reports.stream()

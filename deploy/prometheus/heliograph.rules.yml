@@ -117,3 +117,9 @@ groups:
         annotations:
           summary: "A receiver of notifications rejected {{ $value }}"
           description: "They are not sent again. The log of {{ $labels.instance }} has the answer; heliograph notify --test sends one."
+      - alert: HeliographLoginRejected
+        expr: increase(heliograph_rejected_logins_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejected a login"
+          description: "A hook with a revoked or expired token cannot publish the next master. The audit log of the node has the caller's address."

@@ -19,6 +19,7 @@ tests:
       - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="http"}', values: '9000000x80' }
       - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="accepted"}', values: '0+1x80' }
       - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="rejected"}', values: '3x80' }
+      - { series: 'heliograph_rejected_logins_total{job="heliograph",instance="dc1"}', values: '3x80' }
     promql_expr_test:
       - { expr: 'ALERTS', eval_time: 20m, exp_samples: [] }
 
@@ -38,6 +39,7 @@ tests:
       - { series: 'heliograph_leader_changes_total{job="heliograph",instance="dc1"}', values: '0+1x80' }
       - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="http"}', values: '100000x80' }
       - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="rejected"}', values: '0x60 1x20' }
+      - { series: 'heliograph_rejected_logins_total{job="heliograph",instance="dc1"}', values: '0x60 1x20' }
     promql_expr_test:
       - expr: 'count by (alertname, severity, instance) (ALERTS{alertstate="firing"})'
         eval_time: 20m
@@ -54,6 +56,7 @@ tests:
           - { value: 1, labels: '{alertname="HeliographLeaderUnsteady", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographCertificateExpires", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographNotificationRejected", severity="warning", instance="dc1"}' }
+          - { value: 1, labels: '{alertname="HeliographLoginRejected", severity="warning", instance="dc1"}' }
 
   - name: a leader that commits nothing counts as no leader
     interval: 15s
@@ -113,7 +116,7 @@ tests:
     interval: 15s
     input_series:
       - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="configuration-invalid"}', values: '1x8' }
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="token-rejected"}', values: '0x8' }
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="configuration-changed"}', values: '0x8' }
       - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="certificate-expires"}', values: '1x8' }
       - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="raft"}', values: '86400x8' }
       - { series: 'heliograph_node_warning{job="heliograph",instance="dc2",condition="certificate-expires"}', values: '1x8' }

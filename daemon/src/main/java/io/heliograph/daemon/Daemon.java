@@ -23,7 +23,6 @@ import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FormatUpgrade;
 import io.heliograph.daemon.masters.NameFollower;
 import io.heliograph.daemon.masters.PeriodicTask;
-import io.heliograph.daemon.masters.TokenUse;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.moves.MoveExecutor;
@@ -159,8 +158,7 @@ public final class Daemon implements AutoCloseable {
                 parts.add(new SnapshotScheduler(log, configuration.snapshot().afterFailover()));
         listener.listen(snapshots);
 
-        SelfCheck check =
-                new SelfCheck(file, loader, configuration, authenticator::rejectedToken, InstantSource.system());
+        SelfCheck check = new SelfCheck(file, loader, configuration, InstantSource.system());
         parts.add(PeriodicTask.start("self-check", SelfCheck.PAUSE, check::round));
         LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen, check::warnings);
         StoreEpochs epochs = new StoreEpochs(log, delivery, configuration.kv().masterPrefix());
@@ -189,6 +187,7 @@ public final class Daemon implements AutoCloseable {
                 cluster -> undelivered(delivery, cluster),
                 InstantSource.system()));
         watch(node, topology, metrics);
+        metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply);
         sighup.attach(() -> reloadOnSignal(reload));
         StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, moves, tokens);
@@ -199,7 +198,7 @@ public final class Daemon implements AutoCloseable {
         machine.onChange(moves::wake);
         topology.start();
         moves.start();
-        startTasks(node, writes, authenticator, parts);
+        startTasks(node, writes, parts);
         notifyPeople(node, writes, topology, status, metrics, parts);
         parts.add(new StartupCatchUp(log, delivery::open)).start();
         LOG.info(
@@ -246,15 +245,13 @@ public final class Daemon implements AutoCloseable {
         return stores;
     }
 
-    private static void startTasks(LocalNode node, WriteService writes, Authenticator authenticator, OpenParts parts) {
+    private static void startTasks(LocalNode node, WriteService writes, OpenParts parts) {
         ReplicatedLog log = node.log();
         StateMachine machine = node.machine();
         FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes);
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
         NameFollower names = new NameFollower(log, machine::state, writes);
         parts.add(PeriodicTask.start("name-follower", NameFollower.PAUSE, names::round));
-        TokenUse use = new TokenUse(authenticator::takeUsed, machine::state, writes, InstantSource.system());
-        parts.add(PeriodicTask.start("token-use", TokenUse.PAUSE, use::record));
     }
 
     private static void notifyPeople(

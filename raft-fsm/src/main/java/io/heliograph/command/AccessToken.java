@@ -12,7 +12,6 @@ import java.util.List;
  * @param createdBy who created it, at most {@value Command#MAX_BY} characters
  * @param createdAt in milliseconds since 1970, as the other times
  * @param expiresAt 0 for never
- * @param usedAt when it was last used, with a precision of a day; 0 for never
  */
 public record AccessToken(
         String name,
@@ -21,8 +20,7 @@ public record AccessToken(
         String hash,
         String createdBy,
         long createdAt,
-        long expiresAt,
-        long usedAt) {
+        long expiresAt) {
 
     /** Highest number of clusters that a token can be limited to. */
     public static final int MAX_CLUSTERS = 100;
@@ -33,9 +31,5 @@ public record AccessToken(
 
     public boolean isExpired(long now) {
         return expiresAt != 0 && expiresAt <= now;
-    }
-
-    public AccessToken withUse(long at) {
-        return new AccessToken(name, role, clusters, hash, createdBy, createdAt, expiresAt, at);
     }
 }

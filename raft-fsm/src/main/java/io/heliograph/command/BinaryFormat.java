@@ -259,7 +259,6 @@ public final class BinaryFormat {
         writeString(out, token.createdBy());
         out.writeLong(token.createdAt());
         out.writeLong(token.expiresAt());
-        out.writeLong(token.usedAt());
     }
 
     public static AccessToken readToken(DataInputStream in) throws IOException {
@@ -269,7 +268,6 @@ public final class BinaryFormat {
                 readStrings(in),
                 readString(in),
                 readString(in),
-                in.readLong(),
                 in.readLong(),
                 in.readLong());
     }

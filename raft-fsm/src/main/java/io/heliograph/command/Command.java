@@ -42,7 +42,6 @@ public sealed interface Command {
         SET_KNOWN(20, 3, SetKnown.class),
         CREATE_TOKEN(21, 4, CreateToken.class),
         REVOKE_TOKEN(22, 4, RevokeToken.class),
-        RECORD_USE(23, 4, RecordUse.class),
         RECORD_NOTIFIED(24, 4, RecordNotified.class),
         BEGIN_MOVE(25, 5, BeginMove.class),
         OPEN_MASTER(26, 5, OpenMaster.class),
@@ -259,17 +258,6 @@ public sealed interface Command {
         public RevokeAdmin {
             fileHashes = List.copyOf(fileHashes);
             others = List.copyOf(others);
-        }
-    }
-
-    /**
-     * Records that tokens are in use.
-     *
-     * @param at time on the node that was called, in milliseconds since 1970
-     */
-    record RecordUse(List<String> names, long at) implements Command {
-        public RecordUse {
-            names = List.copyOf(names);
         }
     }
 

@@ -19,7 +19,6 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RecordUse;
 import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -122,10 +121,7 @@ public final class CommandCodec {
                 BinaryFormat.writeStrings(out, ((RevokeAdmin) command).fileHashes());
                 BinaryFormat.writeStrings(out, ((RevokeAdmin) command).others());
             }
-            case RECORD_USE -> {
-                BinaryFormat.writeStrings(out, ((RecordUse) command).names());
-                out.writeLong(((RecordUse) command).at());
-            }
+
             case RECORD_NOTIFIED -> out.writeLong(((RecordNotified) command).revision());
             case BEGIN_MOVE -> {
                 BinaryFormat.writeString(out, ((BeginMove) command).alias());
@@ -232,7 +228,6 @@ public final class CommandCodec {
                     case REVOKE_TOKEN -> new RevokeToken(BinaryFormat.readString(in), BinaryFormat.readStrings(in));
                     case REVOKE_ADMIN -> new RevokeAdmin(
                             BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
-                    case RECORD_USE -> new RecordUse(BinaryFormat.readStrings(in), in.readLong());
                     case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
                     case BEGIN_MOVE -> new BeginMove(
                             BinaryFormat.readString(in), in.readLong(), BinaryFormat.readMove(in), in.readLong());

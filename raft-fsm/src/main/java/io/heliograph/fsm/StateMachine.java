@@ -20,7 +20,6 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RecordUse;
 import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -161,7 +160,6 @@ public final class StateMachine {
             case CREATE_TOKEN -> createToken(now, ((CreateToken) command).token());
             case REVOKE_TOKEN -> revokeToken(now, (RevokeToken) command);
             case REVOKE_ADMIN -> revokeAdmin(now, (RevokeAdmin) command);
-            case RECORD_USE -> recordUse(now, (RecordUse) command);
             case RECORD_NOTIFIED -> {
                 now.setNotified(Math.max(now.notified(), ((RecordNotified) command).revision()));
                 yield new Done(Revision.NONE, true, List.of());
@@ -729,16 +727,6 @@ public final class StateMachine {
                 new RevokeToken(
                         command.name(),
                         Stream.concat(own, command.fileHashes().stream()).toList()));
-    }
-
-    /** A token that was revoked meanwhile stays revoked. */
-    private static CommandResult recordUse(ReplicatedState now, RecordUse command) {
-        Map<String, AccessToken> next = new HashMap<>(now.tokens().byName());
-        command.names()
-                .forEach(name -> next.computeIfPresent(
-                        name, (same, token) -> token.withUse(Math.max(token.usedAt(), command.at()))));
-        now.setTokens(new AccessTokens(next, now.tokens().revoked()));
-        return new Done(Revision.NONE, true, List.of());
     }
 
     /** Encodes the state: the same bytes on every node that applied the same commands. */

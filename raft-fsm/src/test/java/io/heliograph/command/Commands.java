@@ -19,7 +19,6 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RecordUse;
 import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -57,8 +56,7 @@ final class Commands {
             "sha256$c2FsdA$aGFzaA",
             "alice, token",
             1_700_000_000_000L,
-            1_800_000_000_000L,
-            0);
+            1_800_000_000_000L);
 
     private static final Move MOVE = new Move(
             7,
@@ -125,7 +123,6 @@ final class Commands {
         examples.put(
                 "command-revoke-admin",
                 new RevokeAdmin("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
-        examples.put("command-record-use", new RecordUse(List.of("hook-orders", "alice"), 1_700_000_000_000L));
         examples.put("command-record-notified", new RecordNotified(1_099_511_627_778L));
         examples.put("command-begin-move", new BeginMove("orders", 1_099_511_627_778L, MOVE, 1_700_000_000_000L));
         examples.put(
@@ -245,15 +242,13 @@ final class Commands {
                 CreateToken.class,
                 Combinators.combine(text().ofMaxLength(20), texts, Arbitraries.longs())
                         .as((text, clusters, time) ->
-                                new CreateToken(new AccessToken(text, text, clusters, text, text, time, time, time))),
+                                new CreateToken(new AccessToken(text, text, clusters, text, text, time, time))),
                 RevokeToken.class,
                 Combinators.combine(text().ofMaxLength(20), texts).as(RevokeToken::new),
                 RevokeAdmin.class,
                 Combinators.combine(text().ofMaxLength(20), texts, texts).as(RevokeAdmin::new),
                 RecordNotified.class,
-                Arbitraries.longs().map(RecordNotified::new),
-                RecordUse.class,
-                Combinators.combine(texts, Arbitraries.longs()).as(RecordUse::new));
+                Arbitraries.longs().map(RecordNotified::new));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofEpochs() {

@@ -100,7 +100,7 @@ class SnapshotCodecTest {
         Machine m = exampleOfVersion7();
         m.done(new Command.RaiseLevel(4));
         m.done(new Command.CreateToken(
-                new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99, 0)));
+                new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
         m.done(new Command.RecordNotified(7));
         m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk")));
         return m;

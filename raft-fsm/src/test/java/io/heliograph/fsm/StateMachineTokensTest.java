@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command.CreateToken;
-import io.heliograph.command.Command.RecordUse;
 import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -17,7 +16,7 @@ class StateMachineTokensTest {
     private final Machine m = new Machine();
 
     private static CreateToken create(String name, String hash, long createdAt, long expiresAt) {
-        return new CreateToken(new AccessToken(name, "write", List.of(), hash, "alice", createdAt, expiresAt, 0));
+        return new CreateToken(new AccessToken(name, "write", List.of(), hash, "alice", createdAt, expiresAt));
     }
 
     private AccessTokens tokens() {
@@ -40,7 +39,7 @@ class StateMachineTokensTest {
     @Test
     void when_the_same_secret_gets_other_rights_then_it_is_refused() {
         m.done(create("hook", "a", 1, 0));
-        AccessToken limited = new AccessToken("hook", "write", List.of("orders"), "a", "alice", 1, 0, 0);
+        AccessToken limited = new AccessToken("hook", "write", List.of("orders"), "a", "alice", 1, 0);
         assertThat(m.refused(new CreateToken(limited)).reason()).isEqualTo(Reason.TOKEN_REFUSED);
         assertThat(m.refused(create("hook", "a", 1, 9)).reason()).isEqualTo(Reason.TOKEN_REFUSED);
     }
@@ -76,14 +75,5 @@ class StateMachineTokensTest {
         assertThat(tokens().byName()).containsOnlyKeys("bob");
         assertThat(m.refused(new RevokeAdmin("bob", List.of(), List.of("file"))).reason())
                 .isEqualTo(Reason.TOKEN_REFUSED);
-    }
-
-    @Test
-    void when_use_is_recorded_then_a_revoked_token_stays_revoked() {
-        m.done(create("hook", "a", 1, 0));
-        m.done(new RecordUse(List.of("hook", "revoked"), 9));
-        m.done(new RecordUse(List.of("hook"), 7));
-        assertThat(tokens().byName()).containsOnlyKeys("hook");
-        assertThat(tokens().byName().get("hook").usedAt()).isEqualTo(9);
     }
 }

@@ -10,9 +10,8 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -48,9 +47,8 @@ public final class Authenticator {
 
     private final @Nullable Supplier<Tokens> tokens;
     private final InstantSource clock;
-    private final Set<String> used = ConcurrentHashMap.newKeySet();
+    private final LongAdder rejectedLogins = new LongAdder();
     private final AddressLimiter failures;
-    private final FormerTokens former;
     private final Semaphore passwordChecks = new Semaphore(MAX_PASSWORD_CHECKS);
     private final Object passwordLock = new Object();
     private final SecretKeySpec fingerprintKey;
@@ -67,7 +65,6 @@ public final class Authenticator {
         this.tokens = tokens;
         this.clock = clock;
         this.failures = new AddressLimiter(clock);
-        this.former = new FormerTokens(clock);
         byte[] key = new byte[32];
         new SecureRandom().nextBytes(key);
         this.fingerprintKey = new SecretKeySpec(key, "HmacSHA256");
@@ -106,15 +103,28 @@ public final class Authenticator {
         if (current == null) {
             return AuthenticatedCaller.permanent(Caller.ANONYMOUS_ADMIN);
         }
-        if (authorization == null) {
-            return authenticate(subject, current);
+        try {
+            if (authorization != null) {
+                return authenticateToken(authorization, current, address);
+            }
+            if (subject != null) {
+                return authenticateCertificate(subject, current);
+            }
+        } catch (AuthException e) {
+            rejectedLogins.increment();
+            throw e;
         }
+        throw unknown("authentication required: send a token in the Authorization header, as 'Bearer …'");
+    }
+
+    private AuthenticatedCaller authenticateToken(String authorization, Supplier<Tokens> current, String address)
+            throws AuthException {
         Tokens known = current.get();
         String fingerprint = fingerprint(authorization);
         Optional<Credentials> credentials = Credentials.parse(authorization);
         Optional<CachedLogin> cached = cached(fingerprint, known);
         if (cached.isPresent()) {
-            return authenticated(cached.get(), known, current, address);
+            return authenticated(cached.get(), known, current);
         }
         Optional<CachedLogin> login =
                 credentials.isEmpty() ? Optional.empty() : check(credentials.get(), known, address, fingerprint);
@@ -124,19 +134,17 @@ public final class Authenticator {
             }
             throw unknown("unknown token: check for a typing error, or whether the token was revoked");
         }
-        return authenticated(login.get(), known, current, address);
+        return authenticated(login.get(), known, current);
     }
 
-    private AuthenticatedCaller authenticated(CachedLogin login, Tokens known, Supplier<Tokens> current, String address)
+    private AuthenticatedCaller authenticated(CachedLogin login, Tokens known, Supplier<Tokens> current)
             throws AuthException {
         String name = login.caller().name();
         long expiresAt = known.token(name).map(Tokens.Token::expiresAt).orElse(0L);
         if (expiresAt != 0 && expiresAt <= clock.millis()) {
-            former.expired(name, address);
             throw unknown(
                     "the token " + name + " expired at " + Instant.ofEpochMilli(expiresAt) + "; create another one");
         }
-        used.add(name);
         return new AuthenticatedCaller(login.caller(), () -> {
             Tokens now = current.get();
             return login.isValid(now)
@@ -146,17 +154,9 @@ public final class Authenticator {
         });
     }
 
-    /** Names a recent caller with a revoked or expired token. Call it regularly: it also learns which tokens exist. */
-    public Optional<String> rejectedToken() {
-        former.update(tokens == null ? Tokens.NONE : tokens.get());
-        return former.recentUse();
-    }
-
-    /** The names of the tokens that were used since the last call. */
-    public Set<String> takeUsed() {
-        Set<String> names = Set.copyOf(used);
-        used.removeAll(names);
-        return names;
+    /** Number of requests since the start whose token, password or certificate was rejected. Requests without any do not count. */
+    public long rejectedLogins() {
+        return rejectedLogins.sum();
     }
 
     private void cache(String fingerprint, CachedLogin login) {
@@ -165,11 +165,8 @@ public final class Authenticator {
         }
     }
 
-    private static AuthenticatedCaller authenticate(@Nullable String subject, Supplier<Tokens> current)
+    private static AuthenticatedCaller authenticateCertificate(String subject, Supplier<Tokens> current)
             throws AuthException {
-        if (subject == null) {
-            throw unknown("authentication required: send a token in the Authorization header, as 'Bearer …'");
-        }
         Caller caller = current.get()
                 .certificate(subject)
                 .orElseThrow(() -> unknown("the certificate of " + subject + " is not in the tokens file"));
@@ -198,8 +195,6 @@ public final class Authenticator {
         }
         if (!hash.matches(given.secret()) || login.isEmpty()) {
             countAttempt(address);
-            former.update(known);
-            former.rejected(given, address);
             return Optional.empty();
         }
         cache(fingerprint, login.get());

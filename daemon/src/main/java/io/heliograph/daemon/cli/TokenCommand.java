@@ -210,7 +210,7 @@ final class TokenCommand implements Callable<Integer> {
         public Integer call() {
             JsonNode tokens = file == null ? api().get(PATH) : inFile(read(file));
             if (!printedAsJson(tokens)) {
-                Table table = new Table(List.of("NAME", "ROLE", "CLUSTERS", "EXPIRES", "LAST USED", "KNOWN FROM"));
+                Table table = new Table(List.of("NAME", "ROLE", "CLUSTERS", "EXPIRES", "KNOWN FROM"));
                 tokens.forEach(token -> table.row(
                         token.path("name").asText(),
                         token.path("role").asText(),
@@ -218,7 +218,6 @@ final class TokenCommand implements Callable<Integer> {
                         token.path("expired").asBoolean()
                                 ? "expired"
                                 : token.path("expires").asText("never"),
-                        token.path("lastUsed").asText(""),
                         token.path("inFile").asBoolean() ? "tokens file" : "group"));
                 print(table);
             }

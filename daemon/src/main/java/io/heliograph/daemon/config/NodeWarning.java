@@ -3,7 +3,7 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files or callers. The node works, but its next start or the next failover can fail.
+ * A problem that a node finds in its own files. The node works, but its next start or the next failover can fail.
  *
  * @param reason the cause, and what to do; has no secret, because readers and chats get it
  * @param command a complete command for the node's machine; empty if there is none
@@ -14,7 +14,6 @@ public record NodeWarning(Kind kind, String reason, String command) {
     public enum Kind {
         CERTIFICATE_EXPIRED,
         CONFIGURATION_INVALID,
-        TOKEN_REJECTED,
         CERTIFICATE_EXPIRES,
         CONFIGURATION_CHANGED;
 

@@ -19,7 +19,6 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RecordUse;
 import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -519,11 +518,6 @@ public final class WriteService {
     /** As {@link RecordNotified}. */
     public WriteOutcome recordNotified(long revision) {
         return append(new RecordNotified(revision));
-    }
-
-    /** Records that these tokens are in use. */
-    WriteOutcome recordUse(List<String> names) {
-        return append(new RecordUse(names, clock.millis()));
     }
 
     /** Makes the nodes observe the servers of a cluster. */

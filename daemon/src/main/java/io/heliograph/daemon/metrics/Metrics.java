@@ -10,6 +10,7 @@ import io.heliograph.fsm.Failover;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.raft.RaftStatus;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -29,6 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
@@ -77,6 +79,7 @@ public final class Metrics implements DeliveryMetrics {
     private Supplier<List<StoreStatus>> stores = List::of;
     private final long started = System.currentTimeMillis();
     private Supplier<List<Failover>> failovers = List::of;
+    private LongSupplier rejectedLogins = () -> 0;
     private long countedRevision;
     private final List<Counter> uncounted = new ArrayList<>();
 
@@ -87,6 +90,9 @@ public final class Metrics implements DeliveryMetrics {
                 .register(registry);
         leaderChanges = Counter.builder("heliograph.leader.changes")
                 .description("New leaders, and new terms of the same leader, that this node saw")
+                .register(registry);
+        FunctionCounter.builder("heliograph.rejected.logins", this, Metrics::rejectedLogins)
+                .description("Requests whose token, password or client certificate was rejected")
                 .register(registry);
         // an alert on the first rejection needs the 0 before it
         notifications("accepted");
@@ -121,6 +127,15 @@ public final class Metrics implements DeliveryMetrics {
                 .tags("status", Integer.toString(status))
                 .register(registry)
                 .increment();
+    }
+
+    /** Adds the number of requests whose credentials were rejected. */
+    public synchronized void watchRejectedLogins(LongSupplier count) {
+        rejectedLogins = count;
+    }
+
+    private synchronized long rejectedLogins() {
+        return rejectedLogins.getAsLong();
     }
 
     /** Adds the metrics of the Raft group. */

@@ -16,7 +16,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -48,7 +47,6 @@ public final class SelfCheck {
     private final Path file;
     private final FileReload.FileLoader loader;
     private final Configuration running;
-    private final Supplier<Optional<String>> rejectedToken;
     private final InstantSource clock;
     /** The newest valid content of the file. */
     private Configuration latest;
@@ -62,18 +60,11 @@ public final class SelfCheck {
 
     /**
      * @param running configuration that this node started with
-     * @param rejectedToken one sentence, while a caller uses a token that is no longer valid
      */
-    public SelfCheck(
-            Path file,
-            FileReload.FileLoader loader,
-            Configuration running,
-            Supplier<Optional<String>> rejectedToken,
-            InstantSource clock) {
+    public SelfCheck(Path file, FileReload.FileLoader loader, Configuration running, InstantSource clock) {
         this.file = file.toAbsolutePath();
         this.loader = loader;
         this.running = running;
-        this.rejectedToken = rejectedToken;
         this.clock = clock;
         this.latest = running;
         this.changes = watch(file, running);
@@ -81,7 +72,7 @@ public final class SelfCheck {
         this.nextRead = clock.instant().plus(REREAD);
     }
 
-    /** At most one for each of certificates, configuration and tokens. */
+    /** At most one about certificates, and one about the configuration. */
     public List<NodeWarning> warnings() {
         return warnings;
     }
@@ -93,7 +84,7 @@ public final class SelfCheck {
             nextRead = now.plus(REREAD);
             read();
         }
-        warnings = Stream.of(ofCertificates(now), ofConfiguration(), ofTokens())
+        warnings = Stream.of(ofCertificates(now), ofConfiguration())
                 .flatMap(Optional::stream)
                 .toList();
     }
@@ -172,14 +163,5 @@ public final class SelfCheck {
                         "the node does not use the new " + String.join(", ", needingRestart)
                                 + " yet; restart one node at a time, each on its machine",
                         Systemd.isInUse() ? "sudo systemctl restart heliograph" : ""));
-    }
-
-    private Optional<NodeWarning> ofTokens() {
-        return rejectedToken
-                .get()
-                .map(use -> new NodeWarning(
-                        Kind.TOKEN_REJECTED,
-                        use + "; give a caller of yours a new token, and block any other",
-                        "heliograph token list"));
     }
 }

@@ -267,26 +267,19 @@ class AuthenticatorTest {
     }
 
     @Test
-    void when_a_revoked_token_is_used_then_it_is_reported_for_a_while_but_a_guessed_one_is_not() {
-        assertThat(authenticator.rejectedToken()).isEmpty();
-        tokens = new Tokens(Map.of("alice", new Token(Role.WRITE, SecretHash.ofGenerated("next"))), Map.of());
+    void when_credentials_are_rejected_then_they_are_counted_but_valid_and_missing_ones_are_not() throws Exception {
+        identify("Bearer alice.s3cret", null, HERE);
+        rejected(null, HERE);
+        assertThat(authenticator.rejectedLogins()).isZero();
 
         rejected("Bearer alice.guessed", HERE);
-        assertThat(authenticator.rejectedToken()).isEmpty();
-
-        rejected("Bearer alice.s3cret", HERE);
-        assertThat(authenticator.rejectedToken()).contains(HERE + " uses the revoked token alice");
-
-        clock.advance(Duration.ofMinutes(11));
-        assertThat(authenticator.rejectedToken()).isEmpty();
-    }
-
-    @Test
-    void when_an_expired_token_is_used_then_it_is_reported() {
+        assertThat(catchThrowableOfType(AuthException.class, () -> identify(null, "CN=unknown", HERE)))
+                .isNotNull();
         tokens = new Tokens(Map.of("alice", new Token(Role.WRITE, ALICE.hash(), List.of(), clock.millis())), Map.of());
-
+        assertThat(rejected("Bearer alice.s3cret", HERE)).hasMessageContaining("expired");
+        tokens = Tokens.NONE;
         rejected("Bearer alice.s3cret", HERE);
 
-        assertThat(authenticator.rejectedToken()).contains(HERE + " uses the expired token alice");
+        assertThat(authenticator.rejectedLogins()).isEqualTo(4);
     }
 }

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -59,7 +60,7 @@ class MetricsTest {
                 () -> Map.of("orders", new Status(Condition.MASTER_GONE, Instant.EPOCH, null, 0, "", "", "")));
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
-        metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.TOKEN_REJECTED, "", "")));
+        metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));
         metrics.watchFailovers(() -> List.of(failover(1, Instant.now().plusSeconds(9), "hook")));
         metrics.watchCertificate("http", () -> Optional.of(Instant.ofEpochSecond(1_900_000_000)));
         metrics.watchStores(() -> List.of(new StoreStatus(
@@ -108,6 +109,18 @@ class MetricsTest {
             }
         }
         assertThat(scraped).isEqualTo(documented()).hasSizeGreaterThan(15);
+    }
+
+    @Test
+    void when_logins_are_rejected_then_the_counter_rises_from_zero() {
+        Metrics metrics = new Metrics();
+        AtomicLong rejected = new AtomicLong();
+        metrics.watchRejectedLogins(rejected::get);
+        assertThat(metrics.scrape()).contains("heliograph_rejected_logins_total 0.0");
+
+        rejected.set(2);
+
+        assertThat(metrics.scrape()).contains("heliograph_rejected_logins_total 2.0");
     }
 
     @Test

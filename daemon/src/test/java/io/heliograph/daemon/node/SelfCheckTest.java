@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +37,6 @@ class SelfCheckTest {
     Path directory;
 
     private Instant now = Instant.now();
-    private Optional<String> rejectedToken = Optional.empty();
     private int versions;
     private int reads;
     private SelfCheck check;
@@ -52,7 +50,7 @@ class SelfCheckTest {
             reads++;
             return ConfigurationLoader.load(file, Map.of());
         };
-        check = new SelfCheck(file, loader, loader.load(), () -> rejectedToken, () -> now);
+        check = new SelfCheck(file, loader, loader.load(), () -> now);
         assertThat(warnings()).isEmpty();
     }
 
@@ -134,14 +132,5 @@ class SelfCheckTest {
 
         now = end.plusSeconds(1);
         assertThat(reasonOf(Kind.CERTIFICATE_EXPIRED)).contains(".pem is not valid after");
-    }
-
-    @Test
-    void when_a_caller_uses_a_revoked_token_then_it_is_named() throws Exception {
-        start("");
-
-        rejectedToken = Optional.of("192.0.2.7 uses the revoked token hook");
-
-        assertThat(reasonOf(Kind.TOKEN_REJECTED)).startsWith(rejectedToken.get());
     }
 }

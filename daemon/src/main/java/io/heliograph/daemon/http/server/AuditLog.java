@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The logger {@code io.heliograph.audit}: one line for each request to change state, rejected ones included. The values
- * are also key-value pairs of the log event. Bodies, queries and headers are left out because they can hold secrets.
+ * The logger {@code io.heliograph.audit}: one line for each request to change state, rejected ones included, and for each
+ * rejected login. The values are also key-value pairs of the log event. Bodies, queries and headers are left out because they can
+ * hold secrets.
  */
 public final class AuditLog {
 

@@ -78,6 +78,11 @@ final class RequestAuthorizer {
         return Optional.ofNullable((Caller) request.getAttribute(CALLER));
     }
 
+    /** Whether the request has a token, a password or a client certificate, valid or not. */
+    static boolean hasCredentials(Request request) {
+        return request.getHeaders().contains(HttpHeader.AUTHORIZATION) || certificateSubject(request) != null;
+    }
+
     private void checkMethod(Request request) {
         if (!settings.stateChangingGets()
                 && (request.getMethod().equals("GET") || request.getMethod().equals("HEAD"))) {

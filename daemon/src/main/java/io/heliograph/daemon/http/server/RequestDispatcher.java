@@ -124,7 +124,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         try {
             route = findRoute(request);
             if (route.handler() instanceof Router.StreamHandler stream) {
-                AuthenticatedCaller caller = authorizer.authorize(request, route.access());
+                AuthenticatedCaller caller = authorize(request, route.access());
                 if (request.getMethod().equals("HEAD")) {
                     respond(request, response, completed, ApiResponse.text(200, ""), false);
                     return true;
@@ -180,7 +180,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         AtomicReference<@Nullable ApiRequest> received = new AtomicReference<>();
         CompletableFuture<ApiResponse> result;
         try {
-            AuthenticatedCaller sender = authorizer.authorize(request, route.access());
+            AuthenticatedCaller sender = authorize(request, route.access());
             if (changesState) {
                 checkCluster(sender.caller(), route.pathValues());
             }
@@ -204,6 +204,21 @@ public final class RequestDispatcher extends Handler.Abstract {
                 ? result.exceptionally(failure -> problem(request, failure))
                         .thenApply(response -> audit(request, received.get(), response))
                 : result;
+    }
+
+    /** A rejected login gets an audit line on every route. On audited routes, {@link #call} writes it. */
+    private AuthenticatedCaller authorize(Request request, RouteAccess access) {
+        try {
+            return authorizer.authorize(request, access);
+        } catch (HttpProblem e) {
+            ApiResponse response = e.response();
+            boolean isRejectedLogin =
+                    (response.status() == 401 || response.status() == 429) && RequestAuthorizer.hasCredentials(request);
+            if (isRejectedLogin && !access.isAudited()) {
+                audit(request, null, response);
+            }
+            throw e;
+        }
     }
 
     private CompletableFuture<ApiResponse> write(Router.Handler handler, ApiRequest request) {

@@ -81,7 +81,6 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         FAULTY("reports an error", "report errors"),
         DRIFTED("was changed by somebody else", "were changed by somebody else"),
         CONFIGURATION_INVALID("has an error", "have errors"),
-        TOKEN_REJECTED("is rejected", "are rejected"),
         CERTIFICATE_EXPIRES("expires soon", "expire soon"),
         CONFIGURATION_CHANGED("needs a restart", "need a restart");
 

@@ -92,12 +92,7 @@ public final class TokensApi {
                         .put("createdBy", token.createdBy())
                         .put("created", time(token.createdAt()))
                         .put("expires", token.expiresAt() == 0 ? null : time(token.expiresAt()))
-                        .put("expired", token.isExpired(clock.millis()))
-                        .put(
-                                "lastUsed",
-                                token.usedAt() == 0
-                                        ? null
-                                        : time(token.usedAt()).substring(0, 10))));
+                        .put("expired", token.isExpired(clock.millis()))));
         return ApiResponse.json(200, list);
     }
 
@@ -147,7 +142,7 @@ public final class TokensApi {
         SecretHash hash = given.map(text -> HttpProblem.valid("hash ", () -> SecretHash.parse(text)))
                 .orElseGet(() -> SecretHash.ofGenerated(secret));
         AccessToken token = new AccessToken(
-                name, role.word(), clusters, hash.toString(), request.caller().nameInHistory(), now, expiresAt, 0);
+                name, role.word(), clusters, hash.toString(), request.caller().nameInHistory(), now, expiresAt);
         WriteOutcome outcome = writes.commit(request, () -> service.createToken(token));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);

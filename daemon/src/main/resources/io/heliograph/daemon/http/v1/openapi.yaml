@@ -704,7 +704,6 @@ components:
         created: { type: string, format: date-time }
         expires: { type: [string, "null"], format: date-time }
         expired: { type: boolean }
-        lastUsed: { type: [string, "null"], format: date, description: The day. }
       required: [name, role, clusters, inFile]
       additionalProperties: false
     MembersChanged:
@@ -788,7 +787,7 @@ components:
           items:
             type: object
             properties:
-              condition: { enum: [certificate-expired, certificate-expires, configuration-invalid, configuration-changed, token-rejected] }
+              condition: { enum: [certificate-expired, certificate-expires, configuration-invalid, configuration-changed] }
               reason: { type: string }
               command: { type: string }
             required: [condition, reason, command]

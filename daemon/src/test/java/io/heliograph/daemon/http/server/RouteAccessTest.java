@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Authentication and authorization of every route, and the audit log. */
 public class RouteAccessTest {
@@ -302,6 +303,26 @@ public class RouteAccessTest {
             assertThat(lines.messages())
                     .containsOnly("PUT /v1/kv/audited%20x by anonymous (refused) from 127.0.0.1: 401 refused")
                     .hasSize(AddressLimiter.MAX_FAILURES);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/node", "/v1/events", "/v1/tokens"})
+    void when_logins_for_reads_are_rejected_then_each_has_one_audit_line_up_to_ten_a_minute(String path)
+            throws Exception {
+        Map<String, String> wrong = Map.of("Authorization", "Bearer reader.revoked");
+        try (TestNode own = newNode();
+                LogLines lines = LogLines.of("io.heliograph.audit")) {
+            own.client.call("GET", "/v1/node", "", Map.of());
+            assertThat(lines.messages()).as("without credentials").isEmpty();
+            own.client.call("GET", path, "", wrong);
+            assertThat(lines.messages())
+                    .containsExactly("GET " + path + " by anonymous (refused) from 127.0.0.1: 401 refused");
+
+            for (int i = 0; i < 20; i++) {
+                own.client.call("GET", path, "", wrong);
+            }
+            assertThat(lines.messages()).hasSize(AddressLimiter.MAX_FAILURES);
         }
     }
 

@@ -10,10 +10,8 @@ import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
-import io.heliograph.daemon.masters.TokenUse;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -155,28 +153,5 @@ class TokensApiTest {
                             .detail())
                     .contains("until all members run a version that knows it");
         }
-    }
-
-    @Test
-    void when_a_token_is_used_then_the_group_remembers_the_day() {
-        String token = create("{\"name\":\"hook\",\"role\":\"write\"}")
-                .json()
-                .path("token")
-                .asText();
-        failover("orders", token);
-        TokenUse use = new TokenUse(
-                authenticator::takeUsed, () -> node.state.machine().state(), node.masters, InstantSource.system());
-        use.record();
-        int appended = node.log.appended();
-        assertThat(node.state.machine().state().tokens().byName().get("hook").usedAt())
-                .isPositive();
-        assertThat(call("GET", "/v1/tokens", ADMINS, "")
-                        .json()
-                        .path(1)
-                        .path("lastUsed")
-                        .asText())
-                .matches("20..-..-..");
-        use.record();
-        assertThat(node.log.appended()).isEqualTo(appended);
     }
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs real daemons under load, injects faults, and checks that no acknowledged write is lost.
 #
-#   integration-tests/faults.sh [--seed N] [--minutes M] [--nodes 3|5] [--faults LIST] [--old] [--loopback] [--keep] [--no-build]
+#   integration-tests/faults.sh [--seed N] [--minutes M] [--nodes 3|5] [--faults LIST] [--loopback] [--keep] [--no-build]
 #
 #   --seed N       seed of faults and writes; random by default, and printed on the first line. The same seed draws the
 #                  same plan, but thread and network timing differ between runs
@@ -9,9 +9,8 @@
 #   --nodes N      3 (the default) or 5
 #   --faults LIST  only these faults, separated by commas: kill, kill-leader, terminate, pause, pause-leader, cut,
 #                  cut-one-way, split, isolate-leader, cut-clients, lose-majority, kill-all, restart-storm, snapshot, transfer, wipe,
-#                  members, pause-store, ring, slow-disk, full-disk, clock, old-copy, bootstrap, restore, upgrade. Without a C compiler,
+#                  members, pause-store, ring, slow-disk, full-disk, clock, old-copy, bootstrap, restore. Without a C compiler,
 #                  disks and clocks work
-#   --old          the nodes begin with the previous version, for upgrades; needs a JDK
 #   --loopback     do not use network namespaces; links are then only cut in both directions. This is the default without
 #                  root, ip or nft
 #   --keep         keep history, nemesis log, daemon logs and data after a successful run, too
@@ -33,7 +32,6 @@ nodes=3
 faults=
 loopback=no
 keep=false
-old=false
 build=yes
 prefix=
 
@@ -52,7 +50,6 @@ while [ $# -gt 0 ]; do
     --faults) value_of "$1" $# && faults="$2" && shift ;;
     --loopback) loopback=yes ;;
     --keep) keep=true ;;
-    --old) old=true ;;
     --no-build) build=no ;;
     -h | --help)
       sed -n '2,23s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
@@ -104,5 +101,5 @@ directory="$(mktemp -d "${TMPDIR:-/tmp}/heliograph-faults-$seed.XXXXXX")"
 cd "$here" || exit 2
 run_in_hub "$java" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" "-Dheliograph.faults.library=$library" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.faults.FaultRun \
-  --seed "$seed" --minutes "$minutes" --nodes "$nodes" --directory "$directory" --keep "$keep" --old "$old" \
+  --seed "$seed" --minutes "$minutes" --nodes "$nodes" --directory "$directory" --keep "$keep" \
   ${options[@]+"${options[@]}"}

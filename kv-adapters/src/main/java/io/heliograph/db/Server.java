@@ -120,7 +120,7 @@ public record Server(
         }
     }
 
-    /** Nodes of an older version send only the first eight. */
+    /** The JSON between nodes omits empty lists and the settings. */
     public Server {
         sources = Objects.requireNonNullElse(sources, List.of());
         unfit = Objects.requireNonNullElse(unfit, List.of());

@@ -11,18 +11,8 @@ public final class RequestFailedException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    private final boolean isUnknownSubject;
-
-    /**
-     * @param isUnknownSubject whether the member runs a version that does not know such requests
-     */
-    public RequestFailedException(String message, boolean isUnknownSubject, @Nullable Throwable cause) {
+    public RequestFailedException(String message, @Nullable Throwable cause) {
         super(message, cause);
-        this.isUnknownSubject = isUnknownSubject;
-    }
-
-    public boolean isUnknownSubject() {
-        return isUnknownSubject;
     }
 
     /** Returns the exception of this type that a future failed with, or null. */

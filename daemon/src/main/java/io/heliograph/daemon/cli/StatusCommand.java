@@ -1,8 +1,6 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
@@ -59,27 +57,9 @@ final class StatusCommand extends ClientCommand {
         return result;
     }
 
-    /** Reads the status from a node that knows the leader, if there is one. Nodes of older versions report no problems. */
+    /** Reads the status from a node that knows the leader, if there is one. */
     private JsonNode read() {
-        ApiClient api = api();
-        try {
-            return api.get("/v1/status", status -> hasLeader(status.path("nodes")));
-        } catch (CliException e) {
-            if (!ApiClient.isUnknownPath(e.response())) {
-                throw e;
-            }
-            ObjectNode status = ApiClient.object();
-            status.putObject("headline")
-                    .put("severity", "unknown")
-                    .put("text", "this node has an older version, which does not report problems")
-                    .put("advice", "upgrade it");
-            status.putArray("problems");
-            return status.set("nodes", readNodes(api));
-        }
-    }
-
-    private static JsonNode readNodes(ApiClient api) {
-        return api.get("/v1/nodes", StatusCommand::hasLeader);
+        return api().get("/v1/status", status -> hasLeader(status.path("nodes")));
     }
 
     /** A plugin for Nagios and its relatives: one line, and the exit codes that they agree on. */
@@ -118,7 +98,7 @@ final class StatusCommand extends ClientCommand {
     private int show() {
         JsonNode nodes;
         if (isJson()) {
-            nodes = readNodes(api()); // scripts rely on this array
+            nodes = api().get("/v1/nodes", StatusCommand::hasLeader); // scripts rely on this array
             printedAsJson(nodes);
         } else {
             JsonNode status = read();
@@ -204,7 +184,7 @@ final class StatusCommand extends ClientCommand {
         List<String> old = new ArrayList<>();
         for (JsonNode node : nodes) {
             boolean isReachable = node.path("reachable").asBoolean();
-            if (!isReachable || node.path("supportedFormatLevel").asInt(1) < newest) {
+            if (!isReachable || node.path("supportedFormatLevel").asInt() < newest) {
                 old.add(node.path("id").asText()
                         + (isReachable ? " has version " + node.path("version").asText() : " does not respond"));
             }

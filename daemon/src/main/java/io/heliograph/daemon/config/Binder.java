@@ -54,7 +54,6 @@ final class Binder {
                 isComplete &= values[i] != null || !isRequired(components[i]);
             }
         }
-        Stream.of(removed(type)).forEach(block::ignore);
         if (!isComplete) {
             return null;
         }
@@ -133,7 +132,7 @@ final class Binder {
     }
 
     private static @Nullable Object value(Section block, String name, Key key, Class<?> type) {
-        Optional<String> text = type.isEnum() ? block.choice(name, wordsOf(type), removed(type)) : block.text(name);
+        Optional<String> text = type.isEnum() ? block.choice(name, wordsOf(type)) : block.text(name);
         try {
             if (text.isPresent()) {
                 return convert(block, name, key, type, text.get());
@@ -246,11 +245,6 @@ final class Binder {
         return Stream.of(type.getEnumConstants())
                 .map(constant -> constant.toString().toLowerCase(Locale.ROOT))
                 .toList();
-    }
-
-    private static String[] removed(Class<?> type) {
-        Key.Removed removed = type.getAnnotation(Key.Removed.class);
-        return removed == null ? new String[0] : removed.value();
     }
 
     /** Types by their names in the file: {@code consul} for {@code ConsulStore}, which is a {@code Store}. */

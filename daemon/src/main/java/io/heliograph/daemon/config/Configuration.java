@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster Name of this Heliograph group, the same on every node. It owns the stores ([recovery.md](recovery.md)).
  * @param stores this node's stores, without the internal one
- * @param warnings one line for each ignored key
  */
 public record Configuration(
         @Key(type = Key.NAME) String cluster,
@@ -37,19 +36,13 @@ public record Configuration(
         @Key(reload = true) Log log,
         @Key(reload = true) List<Store> stores,
         @Key Topology topology,
-        @Key Notifications notifications,
-        List<String> warnings) {
+        @Key Notifications notifications) {
 
     /** Name of the store that every node has. */
     public static final String INTERNAL_STORE = "internal";
 
     public Configuration {
         stores = List.copyOf(stores);
-    }
-
-    Configuration withWarnings(List<String> other) {
-        return new Configuration(
-                cluster, node, raft, http, kv, snapshot, log, stores, topology, notifications, List.copyOf(other));
     }
 
     /** The keys that need a restart and differ in another configuration. */
@@ -132,7 +125,6 @@ public record Configuration(
     /**
      * @param tokensFile Tokens and certificates of callers ([access.md](access.md)). Changes apply within a second.
      */
-    @Key.Removed("node-token-file")
     public record Auth(@Key Path tokensFile) {}
 
     /**
@@ -140,7 +132,6 @@ public record Configuration(
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param clientCa CA certificates that verify clients, which can then authenticate by certificate. If unset, none is requested.
      */
-    @Key.Removed("ca")
     public record HttpTls(@Key Path certificate, @Key Path key, @Key @Nullable Path clientCa) {}
 
     /**
@@ -323,7 +314,6 @@ public record Configuration(
     }
 
     /** Action on drift. */
-    @Key.Removed("adopt")
     public enum DriftPolicy {
         /** Rewrite the keys. */
         REPAIR,

@@ -98,7 +98,7 @@ public final class ConfigurationLoader {
         Object read = new ConfigurationLoader(source).binder().read(root, Configuration.class);
         source.reportUnknownVariables();
         source.throwProblems();
-        return ((Configuration) Objects.requireNonNull(read)).withWarnings(source.warnings());
+        return (Configuration) Objects.requireNonNull(read);
     }
 
     private Binder binder() {

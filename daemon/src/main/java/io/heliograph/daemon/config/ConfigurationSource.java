@@ -41,7 +41,6 @@ public final class ConfigurationSource {
     private final Map<String, String> environment;
     private final Set<String> usedVariables = new HashSet<>();
     private final List<Problem> problems = new ArrayList<>();
-    private final List<String> warnings = new ArrayList<>();
 
     public ConfigurationSource(Path file, Map<String, String> environment) {
         this.file = file;
@@ -134,15 +133,6 @@ public final class ConfigurationSource {
     /** Whether further problems are still recorded. */
     boolean takesMore() {
         return problems.size() <= MAX_PROBLEMS;
-    }
-
-    void warn(Problem problem) {
-        warnings.add(problem.toString());
-    }
-
-    /** One line for each key that has no effect. */
-    List<String> warnings() {
-        return warnings;
     }
 
     /** Records a problem for every {@code HELIOGRAPH_} variable that overrides no key. */

@@ -47,11 +47,4 @@ import java.lang.annotation.Target;
 
     /** Whether changes below this key apply with a reload. Others need a restart. */
     boolean reload() default false;
-
-    /** Keys that a record had, or values that an enum had, in earlier versions. They are ignored, with a warning. */
-    @Retention(RetentionPolicy.RUNTIME)
-    @Target(ElementType.TYPE)
-    @interface Removed {
-        String[] value();
-    }
 }

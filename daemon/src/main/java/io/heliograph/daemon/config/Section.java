@@ -112,10 +112,6 @@ public final class Section {
         source.add(new Problem(where(key), at(key), message));
     }
 
-    private void warn(String key, String message) {
-        source.warn(new Problem(where(key), at(key), message));
-    }
-
     /** File, line and path of {@code key}, for messages about its value. */
     public String place(String key) {
         return where(key) + ": " + at(key);
@@ -195,16 +191,10 @@ public final class Section {
         return false;
     }
 
-    /**
-     * One of these words; empty when {@code key} is not set, or after recording a problem.
-     *
-     * @param removed words of earlier versions, which are ignored with a warning
-     */
-    public Optional<String> choice(String key, Collection<String> words, String... removed) {
+    /** One of these words; empty when {@code key} is not set, or after recording a problem. */
+    public Optional<String> choice(String key, Collection<String> words) {
         Optional<String> text = text(key);
-        if (text.isPresent() && List.of(removed).contains(text.get())) {
-            warn(key, "'" + text.get() + "' has no effect any more; remove it");
-        } else if (text.isPresent() && !words.contains(text.get())) {
+        if (text.isPresent() && !words.contains(text.get())) {
             problem(key, "'" + text.get() + "' is not one of " + String.join(", ", words));
         }
         return text.filter(words::contains);
@@ -305,14 +295,6 @@ public final class Section {
             }
         }
         return Integer.toString(position);
-    }
-
-    /** Accepts a key of earlier versions, with a warning. */
-    void ignore(String key) {
-        if (has(key)) {
-            warn(key, "has no effect any more; remove it");
-            values.remove(key);
-        }
     }
 
     /** Call after reading all keys: records a problem for every key that was not requested, and suggests a similar one. */

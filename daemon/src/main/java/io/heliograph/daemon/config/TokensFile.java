@@ -142,10 +142,9 @@ public final class TokensFile {
         return name.isEmpty() ? Optional.empty() : role.map(given -> new Caller(name, given, "certificate"));
     }
 
-    /** Nodes of earlier versions have tokens with the role {@code node}. They forward the writes of their clients with it. */
     private static Optional<Role> role(Section section) {
         String word = section.required("role");
-        Optional<Role> role = word.equals("node") ? Optional.of(Role.WRITE) : Role.of(word);
+        Optional<Role> role = Role.of(word);
         if (role.isEmpty() && !word.isEmpty()) {
             section.problem(
                     "role",

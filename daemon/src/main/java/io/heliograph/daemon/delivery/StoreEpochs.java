@@ -65,8 +65,7 @@ public final class StoreEpochs {
                 "store-epochs",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                millis -> CompletableFuture.completedFuture(read(Duration.ofMillis(millis))),
-                null);
+                millis -> CompletableFuture.completedFuture(read(Duration.ofMillis(millis))));
     }
 
     /** Reads the stores of all members. A member that does not respond in time has an empty answer. */
@@ -183,7 +182,7 @@ public final class StoreEpochs {
         }
     }
 
-    /** For stores whose owner key has no group number: those of early versions, and copies of only the masters' keys. */
+    /** For stores whose owner key has no group number: those that a group wrote to before it had one, and copies of only the masters' keys. */
     private static Revision highestRevision(Delivery delivery, String prefix, String name, StoreAdapter adapter)
             throws StoreException {
         try {

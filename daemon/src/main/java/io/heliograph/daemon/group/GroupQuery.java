@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
-import io.heliograph.raft.RequestFailedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -69,27 +68,23 @@ public final class GroupQuery<Q, A> {
     private final String subject;
     private final Type<A> answerType;
     private final Function<Q, CompletableFuture<A>> own;
-    private final @Nullable A older;
     /** Ids of members that gave no answer to the last question. */
     private final Set<String> silent = ConcurrentHashMap.newKeySet();
 
     /**
      * @param name name of the question, the same on all nodes
      * @param own returns this node's answer; may block
-     * @param older the answer of members whose version does not know the question; null for none
      */
     public GroupQuery(
             ReplicatedLog log,
             String name,
             Type<Q> questionType,
             Type<A> answerType,
-            Function<Q, CompletableFuture<A>> own,
-            @Nullable A older) {
+            Function<Q, CompletableFuture<A>> own) {
         this.log = log;
         this.subject = "heliograph-" + name;
         this.answerType = answerType;
         this.own = own;
-        this.older = older;
         log.serve(subject, question -> answer(() -> read(question, questionType))
                 .thenApplyAsync(GroupQuery::write, EXECUTOR));
     }
@@ -147,16 +142,8 @@ public final class GroupQuery<Q, A> {
                                         throw new UncheckedIOException(e);
                                     }
                                 },
-                                EXECUTOR)
-                        .exceptionallyCompose(this::older);
+                                EXECUTOR);
         return answer.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private CompletableFuture<A> older(Throwable failure) {
-        RequestFailedException rejection = RequestFailedException.in(failure);
-        return older != null && rejection != null && rejection.isUnknownSubject()
-                ? CompletableFuture.completedFuture(older)
-                : CompletableFuture.failedFuture(failure);
     }
 
     /** Asks all members at once. Never fails: a member without an answer in time has an empty one. */

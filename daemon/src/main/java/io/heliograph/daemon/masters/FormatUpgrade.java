@@ -37,8 +37,7 @@ public final class FormatUpgrade {
                 "format-level",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(FormatLevel.supported()),
-                FormatLevel.FIRST);
+                question -> CompletableFuture.completedFuture(FormatLevel.supported()));
         this.writes = writes;
     }
 

@@ -76,8 +76,7 @@ final class OldMaster {
                 "shut-out",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(shutOutHere(question)),
-                "");
+                question -> CompletableFuture.completedFuture(shutOutHere(question)));
     }
 
     /** Asks all nodes that respond. Returns what is still open; empty if nothing is. */

@@ -62,7 +62,6 @@ public final class FileReload implements Reload {
             e.problems().forEach(problem -> LOG.error("Configuration not reloaded: {}", problem));
             throw e;
         }
-        next.warnings().forEach(LOG::warn);
         List<String> applied = new ArrayList<>(stores.apply(next.stores()));
         Duration delay = next.snapshot().afterFailover();
         if (!delay.equals(latest.snapshot().afterFailover())) {

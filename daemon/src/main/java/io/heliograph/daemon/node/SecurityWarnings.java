@@ -5,14 +5,14 @@ import io.heliograph.daemon.config.Loopback;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Warnings about a valid configuration: keys without effect, and settings with which strangers can change masters. */
+/** Warnings about a valid configuration: settings with which strangers can change masters. */
 public final class SecurityWarnings {
 
     private SecurityWarnings() {}
 
     /** One line for each. */
     public static List<String> of(Configuration configuration) {
-        List<String> warnings = new ArrayList<>(configuration.warnings());
+        List<String> warnings = new ArrayList<>();
         Configuration.Raft raft = configuration.raft();
         if (raft.tls() == null && !Loopback.isLoopback(raft.listen())) {
             warnings.add("NO ENCRYPTION BETWEEN NODES: anyone who can reach raft.listen " + raft.listen()

@@ -43,8 +43,7 @@ public final class GroupObservations implements TopologyMonitor.Group {
                 "observations",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                aliases -> CompletableFuture.completedFuture(own(aliases)),
-                null);
+                aliases -> CompletableFuture.completedFuture(own(aliases)));
     }
 
     private Report own(Set<String> aliases) {

@@ -48,10 +48,8 @@ public record Observation(
     /** Source of a PostgreSQL standby without a connection, which does not name it. */
     public static final HostPort UNKNOWN = new HostPort("unknown", 1);
 
-    /** Nodes of an older version send neither a server nor a past. */
+    /** Nodes do not send {@link #own} to each other. */
     public Observation {
-        server = Objects.requireNonNullElse(server, Server.UNKNOWN);
-        past = Objects.requireNonNullElse(past, Past.NONE);
         own = Objects.requireNonNullElse(own, History.NONE);
     }
 

@@ -46,11 +46,6 @@ public record Past(
     static final Past NONE =
             new Past(Server.UNKNOWN, Server.UNKNOWN, NEVER, NEVER, NEVER, NEVER, null, NEVER, false, null, false);
 
-    public Past {
-        written = Objects.requireNonNullElse(written, Server.UNKNOWN);
-        received = Objects.requireNonNullElse(received, Server.UNKNOWN);
-    }
-
     Past olderBy(long millis) {
         return new Past(
                 written,

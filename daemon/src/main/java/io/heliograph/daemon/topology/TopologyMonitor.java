@@ -132,12 +132,6 @@ public final class TopologyMonitor implements AutoCloseable {
             Map<HostPort, Long> distances,
             boolean hasProgram) {
 
-        /** Nodes of an older version do not send what has changed, or how far a server is. */
-        public Report {
-            changed = Objects.requireNonNullElse(changed, Set.of());
-            distances = Objects.requireNonNullElse(distances, Map.of());
-        }
-
         /** Adds the time that the request has taken to the age of each observation. */
         Report olderBy(long millis) {
             Map<String, Map<HostPort, Observation>> older = new HashMap<>();

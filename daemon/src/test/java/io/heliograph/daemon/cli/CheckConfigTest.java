@@ -81,16 +81,6 @@ class CheckConfigTest {
     }
 
     @Test
-    void when_a_value_of_an_earlier_version_is_set_then_a_line_names_it() throws IOException {
-        Path file = write(10008, 3000, "- { name: zk, type: zookeeper, connect: zk, drift: adopt }");
-
-        Run.of("check-config", "-f", file.toString())
-                .expectDone(
-                        file + ": valid; node dc1 of cluster orders, 1 members, 2 stores besides the internal one",
-                        file + ":9: stores.zk.drift: 'adopt' has no effect any more; remove it");
-    }
-
-    @Test
     void when_the_configuration_is_invalid_then_it_exits_with_2_and_a_line_per_problem() throws IOException {
         Path file = write(10008, 70000, "logg: { level: loud }\nlog: { level: loud }");
 

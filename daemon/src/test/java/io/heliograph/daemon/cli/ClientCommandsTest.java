@@ -220,9 +220,6 @@ class ClientCommandsTest {
                     + "{'id':'dc2','reachable':false}]}")
             .replace('\'', '"');
 
-    private static final String UNKNOWN_PATH = "{\"type\":\"urn:heliograph:problem:not-found\",\"title\":\"Not found\","
-            + "\"status\":404,\"detail\":\"unknown path /v1/status\"}";
-
     @Test
     void when_status_is_requested_then_problems_come_before_nodes_and_stores() {
         server.respond(200, STATUS.replace("QUORUM", "true"));
@@ -426,35 +423,13 @@ class ClientCommandsTest {
     }
 
     @Test
-    void when_the_node_has_an_older_version_then_status_says_so_and_shows_the_nodes() {
-        server.respond(404, UNKNOWN_PATH).respondAt("/v1/nodes", nodesOf(STATUS.replace("QUORUM", "true")));
-        Run run = Run.at(server, "status");
-        assertThat(run.exitCode()).isZero();
-        assertThat(run.out().lines())
-                .startsWith(
-                        "UNKNOWN: this node has an older version, which does not report problems: upgrade it",
-                        "",
-                        "NODE  ROLE         TERM  APPLIED  SNAPSHOT  STATE  VERSION",
-                        "dc1   leader       3     9        5         9:ab");
-        run = Run.at(server, "status", "--check");
-        assertThat(run.exitCode()).isEqualTo(3);
-        assertThat(run.out())
-                .startsWith("UNKNOWN: this node has an older version")
-                .hasLineCount(1);
-        run = Run.at(server, "status", "--check", "-o", "json");
-        assertThat(run.exitCode()).isEqualTo(3);
-        assertThat(run.out()).contains("\"severity\" : \"unknown\"");
-    }
-
-    @Test
-    void when_one_node_has_an_older_version_then_the_status_comes_from_the_next() throws Exception {
-        server.respond(404, UNKNOWN_PATH);
-        try (FakeServer newer = new FakeServer()) {
-            newer.respond(200, STATUS.replace("QUORUM", "true"));
-            Run run = Run.atUrl(server.url() + "," + newer.url(), "status", "--check");
-            assertThat(run.exitCode()).isEqualTo(2);
-            assertThat(run.out()).startsWith("CRITICAL (1 of 2 problems): orders has no working master");
-        }
+    void when_members_delay_the_next_format_level_then_status_names_them() {
+        String nodes = "{'nodes':[{'id':'dc1','reachable':true,'formatLevel':1,'supportedFormatLevel':2},"
+                + "{'id':'dc2','reachable':true,'version':'0.1.0','formatLevel':1,'supportedFormatLevel':1},"
+                + "{'id':'dc3','reachable':false}]}";
+        server.respond(200, nodes.replace('\'', '"'));
+        assertThat(Run.at(server, "status").out().lines())
+                .contains("upgrade not complete: dc2 has version 0.1.0, dc3 does not respond; format level 1 of 2");
     }
 
     @Test

@@ -150,8 +150,7 @@ class ConfigurationLoaderTest {
                         new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT),
                         List.of(),
                         Configuration.Topology.NONE,
-                        Configuration.Notifications.NONE,
-                        List.of()));
+                        Configuration.Notifications.NONE));
     }
 
     @Test

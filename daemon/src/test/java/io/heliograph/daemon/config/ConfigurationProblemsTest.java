@@ -3,7 +3,6 @@ package io.heliograph.daemon.config;
 import static io.heliograph.daemon.config.ConfigFile.MINIMAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.config.Configuration.DriftPolicy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -349,31 +348,6 @@ class ConfigurationProblemsTest {
         }
         assertThat(variables).containsKeys("HELIOGRAPH_CLI", "HELIOGRAPH_SECONDS", "HELIOGRAPH_ENDPOINTS");
         assertThat(config.load(MINIMAL, variables)).isEqualTo(config.load(MINIMAL));
-    }
-
-    @Test
-    void when_keys_of_an_earlier_version_are_set_then_they_are_ignored_with_a_warning() throws Exception {
-        Files.writeString(directory.resolve("t.yaml"), "tokens: {}\n");
-        String old = minimal("http: { ", "http: { auth: { tokens-file: t.yaml, node-token-file: nosuch }, ")
-                + "stores:\n- { name: z, type: zookeeper, connect: z, drift: adopt }\n";
-        Configuration read = config.load(old);
-        assertThat(read.warnings())
-                .extracting(line -> line.replace(directory + "/", ""))
-                .containsExactly(
-                        "h.yaml:7: http.auth.node-token-file: has no effect any more; remove it",
-                        "h.yaml:9: stores.z.drift: 'adopt' has no effect any more; remove it");
-        assertThat(read.stores().get(0).options().drift()).isEqualTo(DriftPolicy.REPAIR);
-        assertThat(config.load(
-                                old.replace(", node-token-file: nosuch", "").replace(", drift: adopt", ""),
-                                Map.of(
-                                        "HELIOGRAPH_HTTP_AUTH_NODE_TOKEN_FILE", "nosuch",
-                                        "HELIOGRAPH_STORES_Z_DRIFT", "adopt"))
-                        .warnings())
-                .containsExactly(
-                        "environment HELIOGRAPH_HTTP_AUTH_NODE_TOKEN_FILE: http.auth.node-token-file: has no effect any"
-                                + " more; remove it",
-                        "environment HELIOGRAPH_STORES_Z_DRIFT: stores.z.drift: 'adopt' has no effect any more; remove"
-                                + " it");
     }
 
     @Test

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,13 +64,6 @@ class HttpAccessTest {
     }
 
     @Test
-    void when_a_tls_key_of_an_earlier_version_is_set_then_it_is_ignored_with_a_warning() throws Exception {
-        assertThat(config.load(TLS.replace("client-ca: ca.pem", "ca: nosuch")).warnings())
-                .singleElement(InstanceOfAssertFactories.STRING)
-                .endsWith("http.tls.ca: has no effect any more; remove it");
-    }
-
-    @Test
     void when_the_tokens_file_is_invalid_then_all_its_problems_are_reported() throws Exception {
         Files.writeString(
                 tokens,
@@ -114,14 +106,6 @@ class HttpAccessTest {
                         directory.resolve("node.pem"), directory.resolve("node.key"), directory.resolve("ca.pem")));
         assertThat(config.load(TLS.replace(", client-ca: ca.pem", "")).http().tls())
                 .isEqualTo(new HttpTls(directory.resolve("node.pem"), directory.resolve("node.key"), null));
-    }
-
-    /** Nodes had tokens in earlier versions. */
-    @Test
-    void when_a_token_has_the_role_node_then_the_file_is_valid() throws Exception {
-        String node = "  dc2: { role: node, hash: \"" + SecretHash.ofGenerated("x") + "\" }\n";
-        Files.writeString(tokens, Files.readString(tokens) + node);
-        assertThat(TokensFile.read(tokens).tokens()).containsKeys("alice", "dc1", "dc2");
     }
 
     @Test

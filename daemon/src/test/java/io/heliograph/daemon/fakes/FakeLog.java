@@ -194,18 +194,13 @@ public final class FakeLog implements ReplicatedLog {
     public CompletableFuture<byte[]> ask(String member, String subject, byte[] request, Duration timeout) {
         FakeLog other = group.get(member);
         if (other == null || other.isClosed) {
-            return CompletableFuture.failedFuture(new RequestFailedException("connection refused", false, null));
+            return CompletableFuture.failedFuture(new RequestFailedException("connection refused", null));
         }
         Function<byte[], CompletableFuture<byte[]>> handler = other.handlers.get(subject);
         if (handler == null) {
-            return CompletableFuture.failedFuture(new RequestFailedException("no handler for " + subject, true, null));
+            return CompletableFuture.failedFuture(new RequestFailedException("no handler for " + subject, null));
         }
         return other.isSilent ? new CompletableFuture<>() : handler.apply(request);
-    }
-
-    /** Forgets all handlers, as if this node had an older version. */
-    public void becomeOlder() {
-        handlers.clear();
     }
 
     @Override

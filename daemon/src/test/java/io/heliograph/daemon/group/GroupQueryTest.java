@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -31,20 +30,19 @@ class GroupQueryTest {
         one.members(List.of(GroupMember.asConfigured("dc1", true), GroupMember.asConfigured("dc2", true)));
     }
 
-    private static GroupQuery<Question, String> query(FakeLog log, @Nullable String older) {
+    private static GroupQuery<Question, String> query(FakeLog log) {
         return new GroupQuery<>(
                 log,
                 "test",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(log.status().self() + " got " + question),
-                older);
+                question -> CompletableFuture.completedFuture(log.status().self() + " got " + question));
     }
 
     @Test
     void when_all_members_are_asked_then_each_one_gets_the_question_as_it_was() {
-        GroupQuery<Question, String> query = query(one, null);
-        query(other, null);
+        GroupQuery<Question, String> query = query(one);
+        query(other);
         HostPort server = new HostPort("db1", 3306);
         Question question = new Question(server, Map.of(server, 7));
 
@@ -53,11 +51,8 @@ class GroupQueryTest {
     }
 
     @Test
-    void when_a_member_does_not_know_the_question_then_its_answer_is_that_of_older_versions() {
-        assertThat(query(one, "older").ask("dc2", new Question(new HostPort("a", 1), Map.of()), TIMEOUT))
-                .succeedsWithin(TIMEOUT)
-                .isEqualTo("older");
-        assertThat(query(one, null).ask("dc2", new Question(new HostPort("a", 1), Map.of()), TIMEOUT))
+    void when_a_member_does_not_serve_the_question_then_asking_it_fails() {
+        assertThat(query(one).ask("dc2", new Question(new HostPort("a", 1), Map.of()), TIMEOUT))
                 .failsWithin(TIMEOUT);
     }
 
@@ -73,8 +68,8 @@ class GroupQueryTest {
 
     @Test
     void when_a_member_gives_no_answer_then_only_the_first_question_waits_for_it() {
-        GroupQuery<Question, String> query = query(one, null);
-        query(other, null);
+        GroupQuery<Question, String> query = query(one);
+        query(other);
         other.becomeSilent();
         assertThat(ask(query)).isGreaterThanOrEqualTo(TIMEOUT.minusMillis(50));
         assertThat(ask(query)).isLessThan(TIMEOUT.dividedBy(2));

@@ -84,25 +84,6 @@ class FollowerTest {
     }
 
     @Test
-    void when_a_node_of_the_version_before_forwards_a_write_then_the_response_has_what_it_reads() {
-        Reply reply = leader.client.call(
-                "PUT", "/v1/kv/k?wait=all", "{\"value\":\"1\"}", Map.of("X-Heliograph-Forwarded-By", "dc3"));
-        assertThat(reply.status()).isEqualTo(200);
-        String revision = reply.json().path("revision").asText();
-        assertThat(reply.json().path("writeSets").toString()).isEqualTo("{\"" + revision + "\":[\"k\"]}");
-    }
-
-    @Test
-    void when_a_member_has_an_older_version_then_the_list_of_nodes_says_so() {
-        leader.log.becomeOlder();
-        JsonNode node = follower.client.get("/v1/nodes").json().get(0);
-        assertThat(node.path("id").asText()).isEqualTo("dc1");
-        assertThat(node.path("reachable").asBoolean()).isTrue();
-        assertThat(node.path("role").asText()).isEqualTo("leader");
-        assertThat(node.path("version").asText()).startsWith("older than ");
-    }
-
-    @Test
     void when_two_nodes_forward_to_each_other_then_the_client_gets_503() {
         leader.log.becomeFollower("dc2");
         Reply reply = follower.client.call("PUT", "/v1/kv/k", "{\"value\":\"1\"}");

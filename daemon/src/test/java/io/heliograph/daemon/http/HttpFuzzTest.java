@@ -90,7 +90,6 @@ class HttpFuzzTest {
         "Content-Type: text/plain",
         "Expect: 100-continue",
         "X-Heliograph-Caller: a b c",
-        "X-Heliograph-Forwarded-By: dc9",
         "Accept: */*",
         "Sec-Fetch-Site: none",
         "Content-Encoding: gzip",

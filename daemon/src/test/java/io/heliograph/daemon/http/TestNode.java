@@ -172,8 +172,7 @@ public final class TestNode implements AutoCloseable {
                 Configuration.Log.DEFAULT,
                 List.of(),
                 Configuration.Topology.NONE,
-                Configuration.Notifications.NONE,
-                List.of());
+                Configuration.Notifications.NONE);
     }
 
     /** A server without authentication that does not handle requests yet. */

@@ -35,8 +35,7 @@ class SecurityWarningsTest {
                 Configuration.Log.DEFAULT,
                 List.of(),
                 Configuration.Topology.NONE,
-                Configuration.Notifications.NONE,
-                List.of()));
+                Configuration.Notifications.NONE));
     }
 
     @Test

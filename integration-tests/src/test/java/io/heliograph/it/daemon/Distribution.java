@@ -24,12 +24,7 @@ public final class Distribution {
 
     /** The start script. */
     public static Path script() {
-        return script(home());
-    }
-
-    /** The start script of the distribution in this directory. */
-    static Path script(Path home) {
-        Path script = home.resolve("bin/heliograph");
+        Path script = home().resolve("bin/heliograph");
         if (!Files.isExecutable(script)) {
             throw new IllegalStateException(
                     "no start script " + script + ": build the daemon first, or set -Dheliograph.home");

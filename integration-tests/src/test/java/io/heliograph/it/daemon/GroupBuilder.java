@@ -24,7 +24,6 @@ public final class GroupBuilder {
     private @Nullable TestCredentials credentials;
     private boolean withoutTls;
     private boolean isStrict;
-    private @Nullable Path installations;
     private final Map<String, List<Map<String, Object>>> stores = new LinkedHashMap<>();
 
     GroupBuilder() {}
@@ -92,16 +91,6 @@ public final class GroupBuilder {
         return this;
     }
 
-    /**
-     * Starts each node with its own installation.
-     *
-     * @param directory contains a distribution for each node, with the node's id as its name
-     */
-    public GroupBuilder installedIn(Path directory) {
-        installations = directory;
-        return this;
-    }
-
     private String httpUrl(Ports ports) {
         return credentials == null || withoutTls
                 ? ports.httpUrl()
@@ -146,7 +135,7 @@ public final class GroupBuilder {
         }
         NodeFiles files = new NodeFiles(TestDirectory.create(id));
         files.write(configuration(id, own, members, files), stores.getOrDefault(id, List.of()));
-        Path script = installations == null ? Distribution.script() : Distribution.script(installations.resolve(id));
+        Path script = Distribution.script();
         return new HeliographNode(
                 id, URI.create(httpUrl(own)), script, files.directory(), files.config(), files.data(), credentials);
     }

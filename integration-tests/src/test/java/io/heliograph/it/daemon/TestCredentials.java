@@ -14,7 +14,6 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -31,7 +30,6 @@ public final class TestCredentials implements AutoCloseable {
     private final TestDirectory directory = TestDirectory.create("access");
     private final Certificates certificates = new Certificates();
     private final String bearer;
-    private boolean hasNodeTokens;
 
     /** Creates a token with the role admin for the requests of the test. */
     public TestCredentials() {
@@ -103,34 +101,9 @@ public final class TestCredentials implements AutoCloseable {
         return bearer;
     }
 
-    /**
-     * Gives each node a token for its requests to the others, as versions need it that forward writes by HTTP. Newer ones accept such a
-     * configuration.
-     */
-    public TestCredentials withNodeTokens() {
-        hasNodeTokens = true;
-        return this;
-    }
-
-    private Path createNodeToken(String id) {
-        Path token = directory.path().resolve(id + ".token");
-        create(id, "write", "--secret-file", token.toString());
-        try {
-            // all of them, because today's command has written the older ones again as it reads them
-            String tokens = Files.readString(file());
-            Files.writeString(file(), tokens.replaceAll("(?m)^(  \"dc[0-9]\": .*role: )write", "$1node"));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return token;
-    }
-
     /** Section {@code http} of the configuration of a node. */
     Map<String, Object> http(String id, String listen, boolean withoutTls) {
-        Map<String, Object> auth = new HashMap<>(Map.of("tokens-file", file().toString()));
-        if (hasNodeTokens) {
-            auth.put("node-token-file", createNodeToken(id).toString());
-        }
+        Map<String, Object> auth = Map.of("tokens-file", file().toString());
         if (withoutTls) {
             return Map.of("listen", listen, "auth", auth);
         }
@@ -141,8 +114,7 @@ public final class TestCredentials implements AutoCloseable {
                 "tls",
                         Map.of(
                                 "certificate", issued.resolve("node.pem").toString(),
-                                "key", issued.resolve("node.key").toString(),
-                                "ca", issued.resolve("ca.pem").toString()));
+                                "key", issued.resolve("node.key").toString()));
     }
 
     /** Trusts only certificates of this CA. */

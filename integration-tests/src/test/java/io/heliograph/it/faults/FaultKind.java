@@ -29,8 +29,7 @@ enum FaultKind {
     CLOCK(5, Faults::clock),
     OLD_COPY(6, Faults::oldCopy),
     BOOTSTRAP(4, Faults::bootstrap),
-    RESTORE(4, Faults::restore),
-    UPGRADE(6, Faults::upgrade);
+    RESTORE(4, Faults::restore);
 
     final int weight;
     private final Function<Faults, Optional<Fault>> begin;

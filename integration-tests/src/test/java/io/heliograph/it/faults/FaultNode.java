@@ -38,8 +38,6 @@ final class FaultNode {
     private final Impairment impairment;
     private volatile @Nullable Process process;
     private volatile boolean exitExpected;
-    /** The start script of its version. */
-    private Path script = Distribution.script();
 
     private boolean paused;
     private boolean responded;
@@ -138,7 +136,7 @@ final class FaultNode {
             throw new IllegalStateException(id + " is already running");
         }
         List<String> command = new ArrayList<>(network.commandPrefix(id));
-        command.addAll(List.of(script.toString(), "server", "--config", config().toString()));
+        command.addAll(List.of(Distribution.script().toString(), "server", "--config", config().toString()));
         ProcessBuilder builder = new ProcessBuilder(command);
         Commands.cleanEnvironment(builder);
         builder.environment().putAll(Impairment.environment(directory));
@@ -228,15 +226,6 @@ final class FaultNode {
             Thread.currentThread().interrupt();
             return false;
         }
-    }
-
-    /** Uses this distribution from its next start on. */
-    void install(Path distribution) {
-        script = distribution.resolve("bin/heliograph");
-    }
-
-    boolean isUpToDate() {
-        return script.equals(Distribution.script());
     }
 
     /** Sends SIGSTOP. */
@@ -330,7 +319,7 @@ final class FaultNode {
     /** Runs a command that reads or changes its data. The node must not be running. */
     void runOffline(String... arguments) {
         List<String> command = new ArrayList<>(network.commandPrefix(id));
-        command.add(script.toString());
+        command.add(Distribution.script().toString());
         command.addAll(List.of(arguments));
         command.addAll(List.of("--config", config().toString()));
         Commands.run(command);

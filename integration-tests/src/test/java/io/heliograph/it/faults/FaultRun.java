@@ -2,7 +2,6 @@ package io.heliograph.it.faults;
 
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
-import io.heliograph.it.daemon.PreviousVersion;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.faults.Violation.Category;
 import io.heliograph.it.servers.TestDirectory;
@@ -137,20 +136,8 @@ public final class FaultRun implements AutoCloseable {
         return report(count, until);
     }
 
-    private void installPreviousVersion() {
-        Path previous = options.directory().resolve("previous");
-        try {
-            PreviousVersion.create(previous);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        group.all().forEach(node -> node.install(previous));
-    }
-
     private void startGroup() throws InterruptedException {
-        if (options.isOld()) {
-            installPreviousVersion();
-        }
+
         group.active().forEach(node -> node.configure(group.activeIds(), ELECTION_TIMEOUT));
         group.active().get(0).bootstrap();
         group.active().forEach(group::launch);

@@ -1,6 +1,5 @@
 package io.heliograph.it.faults;
 
-import io.heliograph.it.daemon.Distribution;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -249,16 +248,6 @@ final class Faults {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    /** Installs the current version on a node that has the previous one. */
-    Optional<Fault> upgrade() {
-        return free().stream().filter(node -> !node.isUpToDate()).findFirst().map(node -> {
-            Set<String> ids = hold(List.of(node));
-            node.terminate();
-            node.install(Distribution.home());
-            return new Fault("upgrade " + node, ids, () -> group.launch(node));
-        });
     }
 
     // --- machines -----------------------------------------------------------------------------------------------

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * @param namespaces prefix of the network namespaces, null for loopback
  * @param directory directory for the history, the logs and the data of the nodes
  * @param keep whether to keep the directory after a successful run
- * @param isOld whether the nodes begin with the previous version
  */
 record Options(
         long seed,
@@ -24,8 +23,7 @@ record Options(
         Set<FaultKind> kinds,
         @Nullable String namespaces,
         Path directory,
-        boolean keep,
-        boolean isOld) {
+        boolean keep) {
 
     /**
      * Parses pairs of option and value. {@code faults.sh} has checked them before.
@@ -40,7 +38,6 @@ record Options(
         String namespaces = null;
         Path directory = Path.of("");
         boolean keep = false;
-        boolean isOld = false;
         for (int i = 0; i + 1 < arguments.length; i += 2) {
             String value = arguments[i + 1];
             switch (arguments[i]) {
@@ -51,14 +48,13 @@ record Options(
                 case "--namespaces" -> namespaces = value;
                 case "--directory" -> directory = Path.of(value);
                 case "--keep" -> keep = Boolean.parseBoolean(value);
-                case "--old" -> isOld = Boolean.parseBoolean(value);
                 default -> throw new IllegalArgumentException("unknown argument " + arguments[i]);
             }
         }
         if (nodes != 3 && nodes != 5) {
             throw new IllegalArgumentException("--nodes must be 3 or 5, not " + nodes);
         }
-        return new Options(seed, duration, nodes, kinds, namespaces, directory, keep, isOld);
+        return new Options(seed, duration, nodes, kinds, namespaces, directory, keep);
     }
 
     /** Parses {@code all}, or names of {@link FaultKind} in lower case with dashes, separated by commas. */

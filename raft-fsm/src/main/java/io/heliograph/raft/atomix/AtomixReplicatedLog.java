@@ -269,9 +269,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         return CompletableFuture.allOf(empty.stream()
                         .map(id -> network.send(id, PROMISE, request, ROUND_TRIP)
                                 .handle((done, failure) -> {
-                                    RequestFailedException rejection = RequestFailedException.in(failure);
-                                    // the version before this one does not know promises
-                                    if (failure == null || (rejection != null && rejection.isUnknownSubject())) {
+                                    if (failure == null) {
                                         promised.add(id);
                                     }
                                     return id;
@@ -504,10 +502,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                     if (rejection == null) {
                         return new Unknown("no response from the leader, " + leader + ": " + failure.getMessage());
                     }
-                    if (rejection.isUnknownSubject()) {
-                        // the leader has the version before this one: a node of this version must lead
-                        transferLeadership(settings.self(), timeout);
-                    }
+
                     return new Rejected(
                             Reason.RETRY, "the leader, " + leader + ", rejects it: " + rejection.getMessage());
                 });

@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges cluster name and node id, first thing on every connection; the connecting side sends first. Rejects a peer
- * of another cluster, an unexpected node, and a peer that takes too long. The accepting side tells the peer the reason.
+ * Exchanges protocol version, cluster name and node id, first thing on every connection; the connecting side sends first.
+ * Rejects a peer of another protocol version or cluster, an unexpected node, and a peer that takes too long. The accepting side tells
+ * the peer the reason.
  */
 final class Handshake extends ChannelInboundHandlerAdapter {
 
@@ -39,6 +40,9 @@ final class Handshake extends ChannelInboundHandlerAdapter {
         void failed(String peer, Channel channel, Throwable reason);
     }
 
+    /** Nodes with different versions never exchange messages. Development builds before 0.1.0 send 0. */
+    static final long PROTOCOL_VERSION = 1;
+
     /** For the whole handshake, including that of TLS. */
     static final long TIMEOUT_MILLIS = 2000;
 
@@ -53,7 +57,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     private boolean finished;
 
     Handshake(String cluster, String self, Callbacks callbacks) {
-        this.hello = new Frame(Frame.Kind.HELLO, 0, cluster, self.getBytes(StandardCharsets.UTF_8));
+        this.hello = new Frame(Frame.Kind.HELLO, PROTOCOL_VERSION, cluster, self.getBytes(StandardCharsets.UTF_8));
         this.cluster = cluster;
         this.callbacks = callbacks;
     }
@@ -97,6 +101,10 @@ final class Handshake extends ChannelInboundHandlerAdapter {
             return "it did not start with a handshake";
         }
         peer = PeerErrors.sanitize(frame.payloadText());
+        if (frame.id != PROTOCOL_VERSION) {
+            return "protocol versions " + frame.id + " and " + PROTOCOL_VERSION
+                    + " are incompatible; run the same version of heliograph on both nodes";
+        }
         if (!frame.subject.equals(cluster)) {
             // does not name this node's cluster: the peer can be anyone
             return "it belongs to another cluster, '" + PeerErrors.sanitize(frame.subject) + "'";

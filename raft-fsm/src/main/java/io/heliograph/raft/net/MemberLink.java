@@ -119,14 +119,14 @@ final class MemberLink {
      */
     CompletableFuture<byte[]> send(String subject, byte[] request, Duration timeout) {
         if (Frame.isTooLarge(subject, request)) {
-            return CompletableFuture.failedFuture(new RequestFailedException(Frame.tooLarge(request), false, null));
+            return CompletableFuture.failedFuture(new RequestFailedException(Frame.tooLarge(request), null));
         }
         if (large != null && request.length > MemberMessaging.LARGE) {
             return large.send(subject, request, timeout);
         }
         return connection()
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        new RequestFailedException(String.valueOf(failure.getMessage()), false, failure)))
+                        new RequestFailedException(String.valueOf(failure.getMessage()), failure)))
                 .thenCompose(connection -> connection.send(subject, request, timeout));
     }
 
@@ -347,8 +347,8 @@ final class MemberLink {
                 response.complete(frame.payload);
             } else {
                 String message = frame.payloadText();
-                response.completeExceptionally(new RequestFailedException(
-                        "the peer returned an error: " + message, message.startsWith(Frame.NO_HANDLER), null));
+                response.completeExceptionally(
+                        new RequestFailedException("the peer returned an error: " + message, null));
             }
         }
 

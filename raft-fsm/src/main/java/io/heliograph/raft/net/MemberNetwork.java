@@ -176,13 +176,12 @@ public final class MemberNetwork implements MemberMessaging {
         if (member.equals(self)) {
             PeerServer.Service service = services.get(subject);
             return service == null
-                    ? CompletableFuture.failedFuture(new RequestFailedException(Frame.NO_HANDLER + subject, true, null))
+                    ? CompletableFuture.failedFuture(new RequestFailedException(Frame.NO_HANDLER + subject, null))
                     : service.handler().apply(request);
         }
         MemberLink link = links.get(member);
         return link == null
-                ? CompletableFuture.failedFuture(
-                        new RequestFailedException("no member has the id " + member, false, null))
+                ? CompletableFuture.failedFuture(new RequestFailedException("no member has the id " + member, null))
                 : link.send(subject, request, timeout);
     }
 

@@ -8,6 +8,9 @@ import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TestCa.CertificateSpec;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,6 +116,32 @@ class PeerServerTest {
 
         assertThat(waiting).isNotDone();
         assertThat(result(Net.who(b, "a"))).isEqualTo("a");
+    }
+
+    @Test
+    void when_a_node_of_an_earlier_build_connects_then_it_is_rejected() throws Exception {
+        try (RawPeer earlier = RawPeer.plain(address)) {
+            earlier.send(RawPeer.frame(Frame.Kind.HELLO.wireId, 0, "test", new byte[] {'b'}));
+            assertThat(earlier.receive()).isEqualTo(Frame.Kind.FAILURE.wireId);
+        }
+    }
+
+    @Test
+    void when_a_node_of_an_earlier_build_accepts_a_connection_then_it_gets_no_request() throws Exception {
+        try (ServerSocket earlier = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            address = "127.0.0.1:" + earlier.getLocalPort();
+            CompletableFuture<byte[]> response =
+                    start(Net.freeAddress(), "c", null).send("a", "who", new byte[0], Net.PATIENCE);
+            try (Socket connection = earlier.accept()) {
+                connection.setSoTimeout((int) Net.PATIENCE.toMillis());
+                connection.getOutputStream().write(RawPeer.frame(Frame.Kind.HELLO.wireId, 0, "test", new byte[] {'a'}));
+                assertThat(connection.getInputStream().readAllBytes()).isEqualTo(RawPeer.hello("test", "c"));
+            }
+            assertThat(response)
+                    .failsWithin(Net.PATIENCE)
+                    .withThrowableThat()
+                    .withMessageContaining("protocol versions 0 and 1 are incompatible");
+        }
     }
 
     @Test

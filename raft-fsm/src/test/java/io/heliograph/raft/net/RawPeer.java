@@ -57,7 +57,7 @@ final class RawPeer implements AutoCloseable {
     }
 
     static byte[] hello(String cluster, String id) throws IOException {
-        return frame(1, 0, cluster, id.getBytes(StandardCharsets.UTF_8));
+        return frame(1, Handshake.PROTOCOL_VERSION, cluster, id.getBytes(StandardCharsets.UTF_8));
     }
 
     static byte[] frame(int kind, long id, String subject, byte[] payload) throws IOException {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With several endpoints it first sends a liveness check: a hanging node accepts connections, and the outcome of a
  * write sent to it would be unknown. It tries the next endpoint when nothing was sent, when the node rejected the
- * request because it has no quorum, has not caught up, or has an older version without this path, and, for reads, when
+ * request because it has no quorum or has not caught up, and, for reads, when
  * no response arrived. It never retries a write whose outcome is unknown.
  */
 public final class ApiClient {
@@ -36,8 +36,6 @@ public final class ApiClient {
     private static final Set<String> NOT_READY = Set.of("Starting", "Catching up");
     /** Messages of the orchestrator-compatible API when the node has no leader. */
     private static final Set<String> NO_LEADER = Set.of("not leader", "unhealthy");
-
-    private static final String UNKNOWN_PATH = "urn:heliograph:problem:not-found";
 
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(2);
 
@@ -78,15 +76,6 @@ public final class ApiClient {
     /** Encodes one path segment or query value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
-    }
-
-    /**
-     * Whether a node does not know the path of a request, because its version is older.
-     *
-     * @param problem the error response; null when there was none
-     */
-    public static boolean isUnknownPath(@Nullable JsonNode problem) {
-        return problem != null && problem.path("type").asText().equals(UNKNOWN_PATH);
     }
 
     public JsonNode get(String path) {
@@ -248,7 +237,7 @@ public final class ApiClient {
         boolean isRefused = body.path("outcome").asText().equals("refused")
                 || NOT_READY.contains(body.path("title").asText());
         boolean hasNoLeader = status == 500 && NO_LEADER.contains(detail);
-        if ((status == 503 && isRefused) || hasNoLeader || isUnknownPath(problem)) {
+        if ((status == 503 && isRefused) || hasNoLeader) {
             throw new TryNextNodeException(failure, true);
         }
         throw failure;

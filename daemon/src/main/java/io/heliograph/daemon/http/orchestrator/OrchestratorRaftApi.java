@@ -65,8 +65,7 @@ public final class OrchestratorRaftApi {
                 "ping",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                CompletableFuture::completedFuture,
-                "");
+                CompletableFuture::completedFuture);
     }
 
     public void addTo(Router router) {

@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 /** An authorized request with its body, as a handler gets it. Used by one thread at a time. */
 public final class ApiRequest {
 
-    private static final String FORWARDED_BY = "X-Heliograph-Forwarded-By";
-
     private final Request request;
     private final Map<String, String> pathValues;
     private final Fields query;
@@ -108,11 +106,6 @@ public final class ApiRequest {
 
     public boolean isByAdmin() {
         return caller().role().includes(Role.ADMIN);
-    }
-
-    /** Whether a node of the version before this one forwards a request of its client to the leader. */
-    public boolean isFromOlderNode() {
-        return request.getHeaders().contains(FORWARDED_BY);
     }
 
     int length() {

@@ -105,6 +105,6 @@ public final class EpochApi {
                     ProblemKind.BAD_REQUEST,
                     "the field atLeast must be a whole number from 1 to " + Revision.MAX_EPOCH);
         }
-        return writes.render(request, writes.commit(request, () -> service.raiseEpoch(atLeast.asLong())));
+        return writes.render(writes.commit(request, () -> service.raiseEpoch(atLeast.asLong())));
     }
 }

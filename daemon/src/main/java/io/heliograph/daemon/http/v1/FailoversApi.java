@@ -33,8 +33,7 @@ public final class FailoversApi {
                 "delivery-times",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(ownTimes()),
-                null);
+                question -> CompletableFuture.completedFuture(ownTimes()));
     }
 
     public void addTo(Router router) {

@@ -64,7 +64,7 @@ public final class MovesApi {
                 () -> moves.begin(cluster.alias(), plan, request.caller().nameInHistory()));
         return begun instanceof WriteOutcome.Committed committed
                 ? moves.awaitOpening(cluster.alias(), committed).thenApply(move -> result(cluster, move))
-                : CompletableFuture.completedFuture(writes.render(request, begun));
+                : CompletableFuture.completedFuture(writes.render(begun));
     }
 
     private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {

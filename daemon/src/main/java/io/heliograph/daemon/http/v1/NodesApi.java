@@ -37,8 +37,7 @@ public final class NodesApi {
                 "node",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(json()),
-                Json.object());
+                question -> CompletableFuture.completedFuture(json()));
     }
 
     public void addTo(Router router) {
@@ -53,21 +52,9 @@ public final class NodesApi {
 
     private ArrayNode list(Map<GroupMember, Optional<ObjectNode>> answers) {
         ArrayNode nodes = Json.array();
-        answers.forEach((member, answer) ->
-                nodes.add(answer.map(json -> json.isEmpty() ? olderVersion(member.id()) : json.put("reachable", true))
-                        .orElseGet(() -> Json.object().put("id", member.id()).put("reachable", false))));
+        answers.forEach((member, answer) -> nodes.add(answer.map(json -> json.put("reachable", true))
+                .orElseGet(() -> Json.object().put("id", member.id()).put("reachable", false))));
         return nodes;
-    }
-
-    /** A member that was not upgraded yet. This node only knows whether it leads. */
-    private ObjectNode olderVersion(String id) {
-        RaftStatus status = node.log().status();
-        return Json.object()
-                .put("id", id)
-                .put("version", "older than " + Version.TEXT)
-                .put("role", status.leader().filter(id::equals).isPresent() ? "leader" : "follower")
-                .put("hasQuorum", status.hasQuorum())
-                .put("reachable", true);
     }
 
     /** This node's own state. */

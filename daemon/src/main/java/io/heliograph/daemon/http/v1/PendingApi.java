@@ -33,8 +33,7 @@ public final class PendingApi {
                 "pending",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(ownPending()),
-                null);
+                question -> CompletableFuture.completedFuture(ownPending()));
     }
 
     public void addTo(Router router) {

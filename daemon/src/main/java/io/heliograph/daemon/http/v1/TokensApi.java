@@ -59,8 +59,7 @@ public final class TokensApi {
                 name -> CompletableFuture.completedFuture(
                         Optional.ofNullable(accepted.ofFile().get(name))
                                 .map(token -> token.hash().toString())
-                                .orElse("")),
-                null);
+                                .orElse("")));
     }
 
     public void addTo(Router router) {

@@ -71,7 +71,7 @@ public final class WriteHandler {
         this.node = node;
         this.executor = executor;
         this.delivered = new GroupQuery<>(
-                node.log(), "delivered", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::delivered, null);
+                node.log(), "delivered", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::delivered);
     }
 
     private CompletableFuture<Map<String, Boolean>> delivered(Delivered question) {
@@ -135,8 +135,8 @@ public final class WriteHandler {
     /** Commits the write, and waits for its delivery as the query demands. Blocks until it is committed or rejected. */
     public CompletableFuture<ApiResponse> write(ApiRequest request, Supplier<WriteOutcome> write) {
         WaitOptions options = WaitOptions.of(request);
-        if (options.level() == Level.COMMITTED || request.isFromOlderNode()) {
-            return CompletableFuture.completedFuture(render(request, commit(request, write)));
+        if (options.level() == Level.COMMITTED) {
+            return CompletableFuture.completedFuture(render(commit(request, write)));
         }
         if (!permits.tryAcquire()) {
             return CompletableFuture.completedFuture(ProblemKind.NOT_AVAILABLE.response(
@@ -149,7 +149,7 @@ public final class WriteHandler {
             response =
                     outcome instanceof Committed committed && !committed.heads().isEmpty()
                             ? await(committed, options)
-                            : CompletableFuture.completedFuture(render(request, outcome));
+                            : CompletableFuture.completedFuture(render(outcome));
         } catch (RuntimeException e) {
             permits.release();
             throw e;
@@ -180,18 +180,11 @@ public final class WriteHandler {
     }
 
     /** Renders the outcome of a write that does not wait for its delivery. */
-    public ApiResponse render(ApiRequest request, WriteOutcome outcome) {
+    public ApiResponse render(WriteOutcome outcome) {
         if (!(outcome instanceof Committed committed)) {
             return problem(outcome);
         }
-        ObjectNode body = json(committed, Map.of());
-        if (request.isFromOlderNode()) {
-            // that node reads from here what its client can wait for
-            ObjectNode heads = body.putObject("writeSets");
-            committed.heads().forEach((head, revision) -> heads.withArrayProperty(Long.toString(revision.value()))
-                    .add(head));
-        }
-        return ApiResponse.json(200, body);
+        return ApiResponse.json(200, json(committed, Map.of()));
     }
 
     /**

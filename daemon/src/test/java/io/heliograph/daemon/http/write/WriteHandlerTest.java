@@ -51,7 +51,6 @@ class WriteHandlerTest {
         assertThat(reply.json().path("entries")).isNotEmpty();
         assertThat(reply.json().path("delivered").toString()).isEqualTo(delivered.replace('\'', '"'));
         assertThat(reply.json().path("unreachable").toString()).isEqualTo(unreachable.replace('\'', '"'));
-        assertThat(reply.json().has("writeSets")).isFalse();
     }
 
     private static String delivered(boolean dc1, boolean dc2, boolean dc3) {
@@ -143,7 +142,6 @@ class WriteHandlerTest {
         assertThat(reply.status()).isEqualTo(200);
         assertThat(reply.json().path("delivered").toString())
                 .isEqualTo("{\"dc1\":{\"internal\":true},\"dc2\":{},\"dc3\":{}}");
-        assertThat(reply.json().has("writeSets")).isFalse();
     }
 
     @Test

@@ -132,8 +132,7 @@ public final class VirtualNetwork {
                 time.schedule(
                         process,
                         MILLISECOND,
-                        () -> response.completeExceptionally(
-                                new RequestFailedException("connection refused", false, null)));
+                        () -> response.completeExceptionally(new RequestFailedException("connection refused", null)));
                 return;
             }
             time.schedule(receiver.process, 0, () -> {
@@ -141,12 +140,12 @@ public final class VirtualNetwork {
                 CompletableFuture<byte[]> result;
                 if (handler == null) {
                     result = CompletableFuture.failedFuture(
-                            new RequestFailedException("no handler for " + subject, true, null));
+                            new RequestFailedException("no handler for " + subject, null));
                 } else if (receiver.forAnyone.contains(subject) || receiver.accepted.contains(id)) {
                     result = handler.apply(request.clone());
                 } else {
                     result = CompletableFuture.failedFuture(
-                            new RequestFailedException(MemberMessaging.notAMember(id), false, null));
+                            new RequestFailedException(MemberMessaging.notAMember(id), null));
                 }
                 result.whenComplete((bytes, error) -> transmit(
                         member,
@@ -157,8 +156,7 @@ public final class VirtualNetwork {
                             if (error == null) {
                                 response.complete(bytes);
                             } else {
-                                response.completeExceptionally(
-                                        new RequestFailedException(error.getMessage(), false, error));
+                                response.completeExceptionally(new RequestFailedException(error.getMessage(), error));
                             }
                         })));
             });

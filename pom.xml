@@ -61,6 +61,7 @@
     <objenesis.version>3.4</objenesis.version>
     <typesafe-config.version>1.4.5</typesafe-config.version>
 
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jetty.version>12.1.15</jetty.version>
     <jackson.version>2.22.4</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -141,6 +142,13 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-bom</artifactId>
         <version>${micrometer.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

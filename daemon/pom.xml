@@ -53,6 +53,14 @@
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
     </dependency>
@@ -152,12 +160,12 @@
                   <arg value="bash"/>
                 </java>
                 <java sourcefile="src/build/DistributedLibrary.java" classpathref="packaged" fork="true" failonerror="true">
+                  <arg file="${project.build.directory}/lib"/>
                   <arg file="${info.picocli:picocli:jar}"/>
-                  <arg file="${project.build.directory}/lib"/>
-                </java>
-                <java sourcefile="src/build/DistributedLibrary.java" classpathref="packaged" fork="true" failonerror="true">
                   <arg file="${org.xerial:sqlite-jdbc:jar}"/>
-                  <arg file="${project.build.directory}/lib"/>
+                  <arg file="${org.bouncycastle:bcpkix-jdk18on:jar}"/>
+                  <arg file="${org.bouncycastle:bcprov-jdk18on:jar}"/>
+                  <arg file="${org.bouncycastle:bcutil-jdk18on:jar}"/>
                 </java>
               </target>
             </configuration>

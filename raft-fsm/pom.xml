@@ -16,7 +16,7 @@
       <groupId>io.heliograph</groupId>
       <artifactId>heliograph-kv-adapters</artifactId>
       <exclusions>
-        <!-- only the plain records of io.heliograph.kv are used here -->
+        <!-- only Pem and the plain records of io.heliograph.kv are used here -->
         <exclusion>
           <groupId>*</groupId>
           <artifactId>*</artifactId>
@@ -71,6 +71,12 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-transport</artifactId>
     </dependency>
+    <!-- io.heliograph.kv.Pem needs it -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcprov-jdk18on</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>
       <artifactId>guava</artifactId>
@@ -95,6 +101,11 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

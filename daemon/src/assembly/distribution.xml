@@ -49,6 +49,7 @@
       <excludes>
         <exclude>info.picocli:picocli</exclude>
         <exclude>org.xerial:sqlite-jdbc</exclude>
+        <exclude>org.bouncycastle:*</exclude>
       </excludes>
     </dependencySet>
   </dependencySets>

@@ -9,6 +9,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.jar.JarInputStream;
 import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import java.util.regex.Pattern;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
@@ -16,21 +17,39 @@ import org.objectweb.asm.ClassWriter;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Copies a library for the distribution. Old classes get the format of Java 8: Java keeps classes of Java 5 in no archive, and verifies them
- * slowly at each start. Native code for other systems than Linux is left out: nodes do not run there.
+ * Copies libraries for the distribution, so that they load faster and take less space.
+ *
+ * <ul>
+ *   <li>Classes of Java 5 get the format of Java 8, and signatures are removed. Java puts neither old nor signed classes
+ *       into a class archive, and verifies them at each start.
+ *   <li>Native code for other systems than Linux is left out: nodes do not run there.
+ *   <li>Bouncy Castle's security provider is left out. Heliograph does not use it, but Netty instantiates it whenever it
+ *       is on the class path, which loads 600 classes.
+ * </ul>
  */
 final class DistributedLibrary {
 
-    private static final Pattern UNUSED = Pattern.compile("org/sqlite/native/(?!Linux).*\\.(so|dll|dylib)");
+    private static final Pattern UNUSED = Pattern.compile(String.join(
+            "|",
+            "org/sqlite/native/(?!Linux).*\\.(so|dll|dylib)",
+            "META-INF/[^/]+\\.(SF|RSA|DSA|EC)",
+            "META-INF/services/java\\.security\\.Provider",
+            ".*/BouncyCastleProvider\\.class"));
 
     private DistributedLibrary() {}
 
     /**
-     * @param arguments the jar, and the directory for the copy
+     * @param arguments the directory for the copies, then the jars
      */
     public static void main(String[] arguments) throws IOException {
-        Path jar = Path.of(arguments[0]);
-        Path copy = Files.createDirectories(Path.of(arguments[1])).resolve(jar.getFileName());
+        Path directory = Files.createDirectories(Path.of(arguments[0]));
+        for (int i = 1; i < arguments.length; i++) {
+            Path jar = Path.of(arguments[i]);
+            copy(jar, directory.resolve(jar.getFileName()));
+        }
+    }
+
+    private static void copy(Path jar, Path copy) throws IOException {
         try (URLClassLoader library = new URLClassLoader(new URL[] {jar.toUri().toURL()});
                 JarInputStream in = new JarInputStream(Files.newInputStream(jar));
                 OutputStream file = Files.newOutputStream(copy);
@@ -39,7 +58,9 @@ final class DistributedLibrary {
             // two builds make the same file
             manifest.setTimeLocal(LocalDateTime.of(1980, 2, 1, 0, 0));
             out.putNextEntry(manifest);
-            in.getManifest().write(out);
+            Manifest withoutDigests = new Manifest();
+            withoutDigests.getMainAttributes().putAll(in.getManifest().getMainAttributes());
+            withoutDigests.write(out);
             for (JarEntry entry = in.getNextJarEntry(); entry != null; entry = in.getNextJarEntry()) {
                 if (UNUSED.matcher(entry.getName()).matches()) {
                     continue;

@@ -1,9 +1,8 @@
 package io.heliograph.kv;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -18,67 +17,49 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.util.encoders.DecoderException;
+import org.bouncycastle.util.io.pem.PemHeader;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemReader;
 
 /**
  * Reads certificates and private keys from PEM files (RFC 7468). Every error message is one line that names the file.
  */
 public final class Pem {
 
-    private static final class Block {
-        final String type;
-        final byte[] der;
-        final boolean encrypted;
-
-        Block(String type, byte[] der, boolean encrypted) {
-            this.type = type;
-            this.der = der;
-            this.encrypted = encrypted;
-        }
-    }
-
     private static final int MAX_BYTES = 1024 * 1024;
-    private static final Pattern BLOCK =
-            Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-(?!----)[^-]*)*)-----END \\1-----");
-    /** Headers of RFC 1421, with which older tools mark encrypted keys. */
-    private static final Pattern HEADER = Pattern.compile("(?m)^[A-Za-z0-9-]+:.*$");
-
+    private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) [A-Z0-9 ]+-----");
     private static final List<String> KEY_ALGORITHMS = List.of("RSA", "EC", "EdDSA");
-
-    // DER (X.690), to convert keys to PKCS #8
-    private static final int SEQUENCE = 0x30;
-    private static final int OCTET_STRING = 0x04;
-    private static final int CURVE = 0xa0;
-    private static final byte[] VERSION = {2, 1, 0};
-    /** Algorithm 1.2.840.113549.1.1.1 (RSA) without parameters. */
-    private static final byte[] RSA = {
-        0x30, 13, 6, 9, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 13, 1, 1, 1, 5, 0
-    };
-    /** Object identifier 1.2.840.10045.2.1 (elliptic curve). */
-    private static final byte[] EC = {6, 7, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 2, 1};
 
     private Pem() {}
 
     /** Reads all certificates of a file; at least one. */
     public static List<X509Certificate> certificates(Path file) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
-        List<Block> blocks = blocks(file);
-        for (Block block : blocks) {
-            if (block.type.equals("CERTIFICATE")) {
+        List<PemObject> blocks = blocks(file);
+        for (PemObject block : blocks) {
+            if (block.getType().equals("CERTIFICATE")) {
                 try {
                     certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
-                            .generateCertificate(new ByteArrayInputStream(block.der)));
+                            .generateCertificate(new ByteArrayInputStream(block.getContent())));
                 } catch (CertificateException e) {
                     throw new IOException(file + " is damaged: cannot read its certificate", e);
                 }
             }
         }
         if (certificates.isEmpty()) {
-            throw new IOException(file + " holds no CERTIFICATE but a " + blocks.get(0).type);
+            throw new IOException(
+                    file + " holds no CERTIFICATE but a " + blocks.get(0).getType());
         }
         return certificates;
     }
@@ -88,30 +69,24 @@ public final class Pem {
      * and elliptic curves (RFC 5915).
      */
     public static PrivateKey privateKey(Path file) throws IOException {
-        for (Block block : blocks(file)) {
-            if (block.type.endsWith("PRIVATE KEY")) {
+        for (PemObject block : blocks(file)) {
+            if (block.getType().endsWith("PRIVATE KEY")) {
                 return privateKey(file, block);
             }
         }
         throw new IOException(file + " holds no PRIVATE KEY");
     }
 
-    private static PrivateKey privateKey(Path file, Block block) throws IOException {
-        if (block.encrypted) {
+    private static PrivateKey privateKey(Path file, PemObject block) throws IOException {
+        // PKCS #8 marks encryption in the type, the older formats in a header (RFC 1421, section 4.6.1.1)
+        List<?> headers = block.getHeaders();
+        if (block.getType().startsWith("ENCRYPTED ")
+                || headers.stream()
+                        .anyMatch(header -> ((PemHeader) header).getValue().contains("ENCRYPTED"))) {
             throw new IOException(file + " is encrypted, and the daemon cannot ask for a passphrase; decrypt it"
                     + " (openssl pkey -in KEY -out PLAIN) and let only the daemon's user read it");
         }
-        byte[] pkcs8;
-        try {
-            pkcs8 = switch (block.type) {
-                case "PRIVATE KEY" -> block.der;
-                case "RSA PRIVATE KEY" -> toPkcs8(RSA, block.der);
-                case "EC PRIVATE KEY" -> toPkcs8(encode(SEQUENCE, EC, curveOf(block.der)), block.der);
-                default -> throw new IOException(file + " holds a key of unknown type " + block.type);
-            };
-        } catch (RuntimeException e) {
-            throw new IOException(file + " is damaged: cannot read its " + block.type, e);
-        }
+        byte[] pkcs8 = toPkcs8(file, block);
         IOException failure = new IOException(file + " holds no RSA, EC or Ed25519 key, or is damaged");
         for (String algorithm : KEY_ALGORITHMS) {
             try {
@@ -123,32 +98,26 @@ public final class Pem {
         throw failure;
     }
 
-    private static List<Block> blocks(Path file) throws IOException {
+    private static List<PemObject> blocks(Path file) throws IOException {
         String text = text(file);
-        List<Block> blocks = new ArrayList<>();
-        Matcher matcher = BLOCK.matcher(text);
-        while (matcher.find()) {
-            String type = matcher.group(1);
-            String body = matcher.group(2);
-            boolean encrypted = type.startsWith("ENCRYPTED ") || body.contains("ENCRYPTED");
-            blocks.add(new Block(type, encrypted ? new byte[0] : decode(file, type, body), encrypted));
+        List<PemObject> blocks = new ArrayList<>();
+        // PemReader skips a boundary that is indented, follows a byte order mark or shares its line
+        try (PemReader reader =
+                new PemReader(new StringReader(BOUNDARY.matcher(text).replaceAll("\n$0\n")))) {
+            for (PemObject block = reader.readPemObject(); block != null; block = reader.readPemObject()) {
+                blocks.add(block);
+            }
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getCause() instanceof DecoderException
+                            ? file + " is damaged: the text between BEGIN and END is not base64"
+                            : file + " is cut off: a BEGIN line has no matching END line",
+                    e);
         }
         if (blocks.isEmpty()) {
-            throw new IOException(
-                    text.contains("-----BEGIN ")
-                            ? file + " is cut off: a BEGIN line has no matching END line"
-                            : file + " is not PEM text: it has no '-----BEGIN …-----' line");
+            throw new IOException(file + " is not PEM text: it has no '-----BEGIN …-----' line");
         }
         return blocks;
-    }
-
-    private static byte[] decode(Path file, String type, String body) throws IOException {
-        try {
-            return Base64.getDecoder()
-                    .decode(HEADER.matcher(body).replaceAll("").replaceAll("\\s", ""));
-        } catch (IllegalArgumentException e) {
-            throw new IOException(file + " is damaged: its " + type + " is not base64: " + e.getMessage(), e);
-        }
     }
 
     /** Encodes bytes as a block of a PEM file. */
@@ -177,62 +146,25 @@ public final class Pem {
         }
     }
 
-    /** Wraps a key in the older format of its algorithm as PKCS #8 (RFC 5208), the only format that Java reads. */
-    private static byte[] toPkcs8(byte[] algorithm, byte[] key) {
-        return encode(SEQUENCE, VERSION, algorithm, encode(OCTET_STRING, key));
-    }
-
-    /** Encodes a DER value: tag, length, then the parts. */
-    private static byte[] encode(int tag, byte[]... parts) {
-        ByteArrayOutputStream value = new ByteArrayOutputStream();
-        for (byte[] part : parts) {
-            value.writeBytes(part);
+    /** Converts a key to PKCS #8 (RFC 5208), the only format that Java reads. */
+    private static byte[] toPkcs8(Path file, PemObject block) throws IOException {
+        try {
+            return switch (block.getType()) {
+                case "PRIVATE KEY" -> block.getContent();
+                case "RSA PRIVATE KEY" -> {
+                    var algorithm = new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE);
+                    yield new PrivateKeyInfo(algorithm, RSAPrivateKey.getInstance(block.getContent())).getEncoded();
+                }
+                case "EC PRIVATE KEY" -> {
+                    ECPrivateKey key = ECPrivateKey.getInstance(block.getContent());
+                    var algorithm =
+                            new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, key.getParametersObject());
+                    yield new PrivateKeyInfo(algorithm, key).getEncoded();
+                }
+                default -> throw new IOException(file + " holds a key of unknown type " + block.getType());
+            };
+        } catch (RuntimeException e) {
+            throw new IOException(file + " is damaged: cannot read its " + block.getType(), e);
         }
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.write(tag);
-        int length = value.size();
-        if (length < 0x80) {
-            out.write(length);
-        } else {
-            byte[] bytes = ByteBuffer.allocate(Integer.BYTES).putInt(length).array();
-            int leading = Integer.numberOfLeadingZeros(length) / Byte.SIZE;
-            out.write(0x80 | (bytes.length - leading));
-            out.write(bytes, leading, bytes.length - leading);
-        }
-        out.writeBytes(value.toByteArray());
-        return out.toByteArray();
-    }
-
-    /** Returns the curve in a key of RFC 5915: the value with tag [0] of its sequence. */
-    private static byte[] curveOf(byte[] key) {
-        ByteBuffer in = ByteBuffer.wrap(key);
-        if ((in.get() & 0xff) != SEQUENCE) {
-            throw new IllegalArgumentException("not DER");
-        }
-        readLength(in);
-        while (in.hasRemaining()) {
-            int tag = in.get() & 0xff;
-            int length = readLength(in);
-            if (tag == CURVE) {
-                return Arrays.copyOfRange(key, in.position(), in.position() + length);
-            }
-            in.position(in.position() + length);
-        }
-        throw new IllegalArgumentException("no curve");
-    }
-
-    private static int readLength(ByteBuffer in) {
-        int first = in.get() & 0xff;
-        if (first < 0x80) {
-            return first;
-        }
-        int length = 0;
-        for (int i = 0; i < (first & 0x7f); i++) {
-            length = (length << Byte.SIZE) | (in.get() & 0xff);
-        }
-        if (length < 0 || length > in.remaining()) {
-            throw new IllegalArgumentException("not DER");
-        }
-        return length;
     }
 }

@@ -1,152 +1,172 @@
 package io.heliograph.daemon.config;
 
 import io.heliograph.kv.Pem;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
-import java.security.Key;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateEncodingException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
-/** A private CA for one group. Java's {@code keytool} creates the keys and signs the certificates. */
+/** A private CA for one group. All keys use the curve P-256. */
 final class CertificateAuthority {
 
     /** The file's mode protects the key: a password beside it would add nothing, but the format requires one. */
-    private static final String PASSWORD = "heliograph";
+    private static final char[] PASSWORD = "heliograph".toCharArray();
 
-    private static final int CA_DAYS = 3650;
-    private static final int NODE_DAYS = 825;
+    private static final String ALIAS = "ca";
+    private static final X500Principal NAME = new X500Principal("CN=Heliograph CA");
+    private static final Duration CA_VALIDITY = Duration.ofDays(3650);
+    private static final Duration NODE_VALIDITY = Duration.ofDays(825);
+    /** Certificates are backdated by this; see {@code MemberListUpdate.CLOCK_TOLERANCE}. */
+    private static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
+
     private static final Pattern IPV4 = Pattern.compile("[0-9.]+");
+    /** RFC 1123, section 2.1. */
+    private static final Pattern HOST_NAME = Pattern.compile("(?i)[a-z0-9][a-z0-9-]*(\\.[a-z0-9][a-z0-9-]*)*");
 
-    private final Path file;
+    private final PrivateKey key;
+    private final X509Certificate certificate;
+    private final String pem;
 
-    private CertificateAuthority(Path file) {
-        this.file = file;
+    private CertificateAuthority(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+        this.key = key;
+        this.certificate = certificate;
+        this.pem = Pem.encode("CERTIFICATE", certificate.getEncoded());
     }
 
     /** Opens the CA in this PKCS #12 file, and creates it if there is no such file. */
     static CertificateAuthority open(Path file) throws IOException {
-        CertificateAuthority ca = new CertificateAuthority(file);
         if (!Files.exists(file)) {
-            ca.inTemporaryDirectory(created -> {
-                generate(created, "ca", CA_DAYS, "CN=Heliograph CA", "bc:critical=ca:true", "ku:critical=keyCertSign");
-                Files.setPosixFilePermissions(created, PosixFilePermissions.fromString("rw-------"));
-                Files.move(created, file, StandardCopyOption.ATOMIC_MOVE);
-            });
+            create(file);
         }
-        return ca;
+        try (InputStream in = Files.newInputStream(file)) {
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(in, PASSWORD);
+            if (store.getKey(ALIAS, PASSWORD) instanceof PrivateKey key
+                    && store.getCertificate(ALIAS) instanceof X509Certificate certificate) {
+                return new CertificateAuthority(key, certificate);
+            }
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IOException("cannot read " + file + ": " + e, e);
+        }
+        throw new IOException(file + " has no key named '" + ALIAS + "'");
+    }
+
+    private static void create(Path file) throws IOException {
+        try {
+            KeyPair keys = newKeys();
+            X509v3CertificateBuilder builder = builder(NAME, NAME, keys.getPublic(), CA_VALIDITY)
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign));
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(null, null);
+            store.setKeyEntry(ALIAS, keys.getPrivate(), PASSWORD, new Certificate[] {sign(builder, keys.getPrivate())});
+            ByteArrayOutputStream content = new ByteArrayOutputStream();
+            store.store(content, PASSWORD);
+            SecretFileWriter.write(file, content.toByteArray());
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("cannot create the CA: " + e.getMessage(), e);
+        }
     }
 
     /**
      * Creates {@code node.key}, {@code ca.pem} and, last, {@code node.pem}.
      *
-     * @param host host name or IP address of the node
+     * @param host host name or IP address of the node; must pass {@link #checkHost}
      */
     void issue(String id, String host, Path directory) throws IOException {
-        inTemporaryDirectory(copy -> {
-            Files.copy(file, copy);
-            generate(
-                    copy,
-                    "node",
-                    NODE_DAYS,
-                    "CN=" + id,
-                    "bc:critical=ca:false",
-                    "ku:critical=digitalSignature",
-                    "eku=serverAuth,clientAuth",
-                    "san="
-                            + (isAddress(host)
-                                    ? "ip:" + InetAddress.getByName(host).getHostAddress()
-                                    : "dns:" + host));
-            KeyStore store = read(copy);
-            Key key = Objects.requireNonNull(store.getKey("node", PASSWORD.toCharArray()));
-            SecretFileWriter.write(directory.resolve("node.key"), Pem.encode("PRIVATE KEY", key.getEncoded()));
-            Files.writeString(directory.resolve("ca.pem"), certificate());
-            Files.writeString(directory.resolve("node.pem"), pem(store.getCertificate("node")));
-        });
+        GeneralName name = new GeneralName(isAddress(host) ? GeneralName.iPAddress : GeneralName.dNSName, host);
+        KeyPurposeId[] purposes = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+        X500Principal subject = new X500Principal("CN=" + id);
+        try {
+            KeyPair keys = newKeys();
+            var issuerKey = new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate.getPublicKey());
+            X509v3CertificateBuilder builder =
+                    builder(certificate.getSubjectX500Principal(), subject, keys.getPublic(), NODE_VALIDITY);
+            builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+                    .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
+                    .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(name))
+                    .addExtension(Extension.authorityKeyIdentifier, false, issuerKey);
+            String issued = Pem.encode("CERTIFICATE", sign(builder, key).getEncoded());
+            String nodeKey = Pem.encode("PRIVATE KEY", keys.getPrivate().getEncoded());
+            SecretFileWriter.write(directory.resolve("node.key"), nodeKey);
+            Files.writeString(directory.resolve("ca.pem"), pem);
+            Files.writeString(directory.resolve("node.pem"), issued);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("cannot create a certificate for " + id + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** The certificate of the CA as PEM text. */
+    String certificate() {
+        return pem;
     }
 
     static boolean isAddress(String host) {
         return IPV4.matcher(host).matches() || host.indexOf(':') >= 0;
     }
 
-    private interface KeyStoreAction {
-        void run(Path file) throws IOException, GeneralSecurityException;
-    }
-
-    /** Uses a file in a new directory beside the CA. If the process is killed, no key of the CA remains in a node's directory. */
-    private void inTemporaryDirectory(KeyStoreAction action) throws IOException {
-        Path directory = Files.createTempDirectory(file.toAbsolutePath().getParent(), ".keytool");
-        Path store = directory.resolve("store.p12");
-        try {
-            action.run(store);
-        } catch (GeneralSecurityException e) {
-            throw new IOException("cannot read the new certificate: " + e.getMessage(), e);
-        } finally {
-            Files.deleteIfExists(store);
-            Files.delete(directory);
+    /** Throws {@link IllegalArgumentException} if the host is not valid as a subject alternative name. */
+    static void checkHost(String host) {
+        if (!(isAddress(host)
+                ? IPAddress.isValid(host)
+                : HOST_NAME.matcher(host).matches())) {
+            throw new IllegalArgumentException("'" + host + "' cannot be used in a certificate; use an IP address, or a"
+                    + " host name of letters, digits and hyphens");
         }
     }
 
-    /** The certificate of the CA as PEM text. */
-    String certificate() throws IOException {
-        try {
-            return pem(read(file).getCertificate("ca"));
-        } catch (GeneralSecurityException e) {
-            throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
-        }
+    private static KeyPair newKeys() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
     }
 
-    private static KeyStore read(Path file) throws IOException, GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        try (InputStream in = Files.newInputStream(file)) {
-            store.load(in, PASSWORD.toCharArray());
-        }
-        return store;
+    private static X509v3CertificateBuilder builder(
+            X500Principal issuer, X500Principal subject, PublicKey key, Duration validity)
+            throws GeneralSecurityException, IOException {
+        Instant start = Instant.now().minus(CLOCK_SKEW);
+        BigInteger serial = new BigInteger(127, new SecureRandom());
+        var identifier = new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key);
+        return new JcaX509v3CertificateBuilder(
+                        issuer, serial, Date.from(start), Date.from(start.plus(validity)), subject, key)
+                .addExtension(Extension.subjectKeyIdentifier, false, identifier);
     }
 
-    private static String pem(Certificate certificate) throws CertificateEncodingException {
-        return Pem.encode("CERTIFICATE", certificate.getEncoded());
-    }
-
-    /** Adds a key with a certificate to the file, signed by the entry {@code ca}, or by itself if it is that entry. */
-    private static void generate(Path store, String alias, int days, String subject, String... extensions)
-            throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-        // it runs for a second: an optimizing compiler would only double its CPU time
-        command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
-        command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp256r1"));
-        // clocks differ; see MemberListUpdate.CLOCK_TOLERANCE
-        command.addAll(List.of("-startdate", "-5M", "-validity", Integer.toString(days)));
-        command.addAll(List.of("-alias", alias, "-dname", subject));
-        command.addAll(List.of("-keystore", store.toString(), "-storetype", "PKCS12", "-storepass", PASSWORD));
-        if (!alias.equals("ca")) {
-            command.addAll(List.of("-signer", "ca"));
-        }
-        for (String extension : extensions) {
-            command.addAll(List.of("-ext", extension));
-        }
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        try {
-            if (process.waitFor() != 0) {
-                throw new IOException("keytool cannot create a certificate for " + subject + ": "
-                        + output.lines().findFirst().orElse("no output"));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException("interrupted", e);
-        }
+    private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey signer)
+            throws GeneralSecurityException, OperatorCreationException {
+        return new JcaX509CertificateConverter()
+                .getCertificate(builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer)));
     }
 }

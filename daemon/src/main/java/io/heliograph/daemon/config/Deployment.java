@@ -94,6 +94,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
         List<Node> parsed = nodes.stream().map(Node::parse).toList();
         Set<Object> taken = new HashSet<>(Set.of(CLI));
         for (Node node : parsed) {
+            CertificateAuthority.checkHost(node.raft().host());
             for (Object each : List.of(node.id(), node.raft(), node.http())) {
                 if (!taken.add(each)) {
                     throw new IllegalArgumentException(

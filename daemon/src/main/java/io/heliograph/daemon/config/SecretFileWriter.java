@@ -28,6 +28,11 @@ public final class SecretFileWriter {
      * @throws IOException when writing failed; the old file is unchanged
      */
     public static void write(Path file, String text) throws IOException {
+        write(file, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Like {@link #write(Path, String)}, for binary content. */
+    static void write(Path file, byte[] content) throws IOException {
         boolean isThere = Files.exists(file);
         Path target = isThere ? file.toRealPath() : file;
         Path directory = target.toAbsolutePath().getParent();
@@ -38,7 +43,7 @@ public final class SecretFileWriter {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
             try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-                channel.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+                channel.write(ByteBuffer.wrap(content));
                 channel.force(true);
             }
             if (isThere) {

@@ -174,6 +174,18 @@ class InitCommandTest {
     }
 
     @Test
+    void when_the_ca_file_is_damaged_then_the_error_names_it_and_the_certificates_stay() throws Exception {
+        init("dc1=10.0.1.5");
+        String key = read("dc1/node.key");
+        Files.writeString(directory().resolve("ca.p12"), "garbage");
+
+        init("--renew", "dc1=10.0.1.5")
+                .expectFailure(ExitCodes.REFUSED, "cannot read " + directory().resolve("ca.p12"));
+
+        assertThat(read("dc1/node.key")).isEqualTo(key);
+    }
+
+    @Test
     void when_certificates_are_renewed_then_the_same_ca_signs_new_ones() throws Exception {
         init("dc1=10.0.1.5");
         String certificate = read("dc1/node.pem");
@@ -195,6 +207,8 @@ class InitCommandTest {
                 "dc1=10.0.1.5:3000; is not NODE=HOST",
                 "a/b=10.0.1.5; is not NODE=HOST",
                 "dc1=a b; 'a b' is neither a host name nor an address",
+                "dc1=db_1.example.org; 'db_1.example.org' cannot be used in a certificate",
+                "dc1=10.0.1.500; '10.0.1.500' cannot be used in a certificate",
                 "dc1=x:0,1; port 0 is not between 1 and 65535",
                 "cli=10.0.1.5; a node cannot have the id 'cli'",
                 "dc0=10.0.1.4; 10.0.1.4:10008 is given twice",

@@ -95,7 +95,7 @@ class MutualTlsTest {
     @Test
     void when_the_certificate_is_for_another_host_then_the_connecting_node_rejects_it() throws Exception {
         MemberNetwork a = open("test", "a", addressA, files("a"));
-        open("test", "b", addressB, ca.issue(directory.resolve("b"), new CertificateSpec("b").address(127, 0, 0, 2)));
+        open("test", "b", addressB, ca.issue(directory.resolve("b"), new CertificateSpec("b").address("127.0.0.2")));
 
         assertFails(a, "b", "its certificate is for another host");
 

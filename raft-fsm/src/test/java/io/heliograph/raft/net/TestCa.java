@@ -1,58 +1,62 @@
 package io.heliograph.raft.net;
 
+import io.heliograph.kv.Pem;
 import io.heliograph.raft.TlsFiles;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
-import java.security.Signature;
+import java.security.SecureRandom;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Base64;
+import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A CA that signs certificates for tests; encodes their DER itself (RFC 5280, section 4.1). */
+/** A CA that signs certificates for tests. */
 final class TestCa {
 
     /** Contents of a certificate. */
     static final class CertificateSpec {
         final String commonName;
-        final List<byte[]> names = new ArrayList<>();
+        final List<GeneralName> names = new ArrayList<>();
         Instant from = Instant.now().minus(1, ChronoUnit.DAYS);
         Instant until = Instant.now().plus(30, ChronoUnit.DAYS);
         boolean isCa;
-        byte[] extendedKeyUsage;
+        boolean isServerOnly;
 
         CertificateSpec(String commonName) {
             this.commonName = commonName;
         }
 
         CertificateSpec host(String name) {
-            names.add(tagged(0x82, name.getBytes(StandardCharsets.US_ASCII)));
+            names.add(new GeneralName(GeneralName.dNSName, name));
             return this;
         }
 
-        CertificateSpec address(int... bytes) {
-            byte[] address = new byte[bytes.length];
-            for (int i = 0; i < bytes.length; i++) {
-                address[i] = (byte) bytes[i];
-            }
-            names.add(tagged(0x87, address));
+        CertificateSpec address(String address) {
+            names.add(new GeneralName(GeneralName.iPAddress, address));
             return this;
         }
 
         CertificateSpec loopback() {
-            return address(127, 0, 0, 1);
+            return address("127.0.0.1");
         }
 
         CertificateSpec valid(Instant from, Instant until) {
@@ -63,7 +67,7 @@ final class TestCa {
 
         /** Valid for servers only, not for clients. */
         CertificateSpec serverOnly() {
-            extendedKeyUsage = tagged(0x30, tagged(0x06, bytes(0x2b, 6, 1, 5, 5, 7, 3, 1)));
+            isServerOnly = true;
             return this;
         }
 
@@ -72,8 +76,6 @@ final class TestCa {
             return this;
         }
     }
-
-    private static final byte[] ECDSA_SHA256 = tagged(0x30, tagged(0x06, bytes(0x2a, 0x86, 0x48, 0xce, 0x3d, 4, 3, 2)));
 
     private final String name;
     private final KeyPair keys;
@@ -121,96 +123,39 @@ final class TestCa {
         Files.createDirectories(directory);
         TlsFiles files =
                 new TlsFiles(directory.resolve("node.pem"), directory.resolve("node.key"), directory.resolve("ca.pem"));
-        Files.writeString(files.certificate(), pem("CERTIFICATE", certificate));
-        Files.writeString(files.key(), pem("PRIVATE KEY", key));
-        Files.writeString(files.ca(), pem("CERTIFICATE", caCertificate));
+        Files.writeString(files.certificate(), Pem.encode("CERTIFICATE", certificate));
+        Files.writeString(files.key(), Pem.encode("PRIVATE KEY", key));
+        Files.writeString(files.ca(), Pem.encode("CERTIFICATE", caCertificate));
         return files;
-    }
-
-    static String pem(String type, byte[] der) {
-        String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
-        return "-----BEGIN " + type + "-----\n" + body + "\n-----END " + type + "-----\n";
     }
 
     private static byte[] sign(CertificateSpec spec, KeyPair subject, String issuer, PrivateKey signer)
             throws GeneralSecurityException {
-        byte[] body = tagged(
-                0x30,
-                tagged(0xa0, tagged(0x02, bytes(2))),
-                tagged(0x02, new BigInteger(63, new java.security.SecureRandom()).toByteArray()),
-                ECDSA_SHA256,
-                distinguished(issuer),
-                tagged(0x30, time(spec.from), time(spec.until)),
-                distinguished(spec.commonName),
-                subject.getPublic().getEncoded(),
-                tagged(0xa3, extensions(spec)));
-        Signature signature = Signature.getInstance("SHA256withECDSA");
-        signature.initSign(signer);
-        signature.update(body);
-        return tagged(0x30, body, ECDSA_SHA256, tagged(0x03, bytes(0), signature.sign()));
-    }
-
-    private static byte[] extensions(CertificateSpec spec) {
-        List<byte[]> all = new ArrayList<>();
-        if (spec.isCa) {
-            all.add(tagged(
-                    0x30,
-                    tagged(0x06, bytes(0x55, 0x1d, 0x13)),
-                    tagged(0x01, bytes(0xff)),
-                    tagged(0x04, tagged(0x30, tagged(0x01, bytes(0xff))))));
-        }
-        if (!spec.names.isEmpty()) {
-            all.add(tagged(
-                    0x30,
-                    tagged(0x06, bytes(0x55, 0x1d, 0x11)),
-                    tagged(0x04, tagged(0x30, spec.names.toArray(new byte[0][])))));
-        }
-        if (spec.extendedKeyUsage != null) {
-            all.add(tagged(0x30, tagged(0x06, bytes(0x55, 0x1d, 0x25)), tagged(0x04, spec.extendedKeyUsage)));
-        }
-        return tagged(0x30, all.toArray(new byte[0][]));
-    }
-
-    private static byte[] distinguished(String commonName) {
-        byte[] attribute = tagged(
-                0x30, tagged(0x06, bytes(0x55, 4, 3)), tagged(0x0c, commonName.getBytes(StandardCharsets.UTF_8)));
-        return tagged(0x30, tagged(0x31, attribute));
-    }
-
-    private static byte[] time(Instant instant) {
-        String text = DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'")
-                .withZone(ZoneOffset.UTC)
-                .format(instant);
-        return tagged(0x17, text.getBytes(StandardCharsets.US_ASCII));
-    }
-
-    private static byte[] bytes(int... values) {
-        byte[] bytes = new byte[values.length];
-        for (int i = 0; i < values.length; i++) {
-            bytes[i] = (byte) values[i];
-        }
-        return bytes;
-    }
-
-    static byte[] tagged(int tag, byte[]... parts) {
-        ByteArrayOutputStream value = new ByteArrayOutputStream();
-        for (byte[] part : parts) {
-            value.writeBytes(part);
-        }
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.write(tag);
-        if (value.size() < 0x80) {
-            out.write(value.size());
-        } else {
-            if (value.size() < 0x100) {
-                out.write(0x81);
-            } else {
-                out.write(0x82);
-                out.write(value.size() >>> 8);
+        X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
+                new X500Name("CN=" + issuer),
+                new BigInteger(63, new SecureRandom()),
+                Date.from(spec.from),
+                Date.from(spec.until),
+                new X500Name("CN=" + spec.commonName),
+                subject.getPublic());
+        try {
+            if (spec.isCa) {
+                builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
             }
-            out.write(value.size());
+            if (!spec.names.isEmpty()) {
+                builder.addExtension(
+                        Extension.subjectAlternativeName,
+                        false,
+                        new GeneralNames(spec.names.toArray(GeneralName[]::new)));
+            }
+            if (spec.isServerOnly) {
+                builder.addExtension(
+                        Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth));
+            }
+            return builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer))
+                    .getEncoded();
+        } catch (IOException | OperatorCreationException e) {
+            throw new GeneralSecurityException(e);
         }
-        out.writeBytes(value.toByteArray());
-        return out.toByteArray();
     }
 }

@@ -3,6 +3,7 @@ package io.heliograph.raft.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.heliograph.kv.Pem;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TestCa.CertificateSpec;
 import io.heliograph.raft.net.TlsFilesException.Part;
@@ -16,6 +17,9 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -141,7 +145,7 @@ class TlsMaterialTest {
     void when_the_key_does_not_match_the_certificate_then_that_is_the_problem() throws Exception {
         Files.writeString(
                 files.key(),
-                TestCa.pem("PRIVATE KEY", TestCa.newKeys().getPrivate().getEncoded()));
+                Pem.encode("PRIVATE KEY", TestCa.newKeys().getPrivate().getEncoded()));
 
         assertThat(problems())
                 .containsOnly(
@@ -164,7 +168,7 @@ class TlsMaterialTest {
 
     @Test
     void when_the_ca_has_expired_then_the_ca_file_has_the_problem() throws Exception {
-        Files.writeString(files.ca(), TestCa.pem("CERTIFICATE", TestCa.expired("test-ca").certificate));
+        Files.writeString(files.ca(), Pem.encode("CERTIFICATE", TestCa.expired("test-ca").certificate));
 
         assertThat(problems()).containsOnlyKeys(Part.CA);
         assertThat(problems().get(Part.CA)).contains("holds no certificate that is valid now");
@@ -174,15 +178,15 @@ class TlsMaterialTest {
     void when_an_expired_ca_is_beside_its_successor_then_the_successor_is_used() throws Exception {
         Files.writeString(
                 files.ca(),
-                TestCa.pem("CERTIFICATE", TestCa.expired("old-ca").certificate)
-                        + TestCa.pem("CERTIFICATE", ca.certificate));
+                Pem.encode("CERTIFICATE", TestCa.expired("old-ca").certificate)
+                        + Pem.encode("CERTIFICATE", ca.certificate));
 
         assertThat(TlsMaterial.read(files, NOW).caCertificates).hasSize(1);
     }
 
     @Test
     void when_another_ca_signed_the_certificate_then_the_problem_names_both_files() throws Exception {
-        Files.writeString(files.ca(), TestCa.pem("CERTIFICATE", new TestCa("test-ca").certificate));
+        Files.writeString(files.ca(), Pem.encode("CERTIFICATE", new TestCa("test-ca").certificate));
 
         assertThat(problems()).containsOnlyKeys(Part.CERTIFICATE);
         assertThat(problems().get(Part.CERTIFICATE))
@@ -200,7 +204,7 @@ class TlsMaterialTest {
 
         Files.writeString(
                 files.certificate(),
-                TestCa.pem("CERTIFICATE", own) + TestCa.pem("CERTIFICATE", intermediate.certificate));
+                Pem.encode("CERTIFICATE", own) + Pem.encode("CERTIFICATE", intermediate.certificate));
         assertThat(TlsMaterial.read(files, NOW).chain).hasSize(2);
     }
 
@@ -217,16 +221,31 @@ class TlsMaterialTest {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
         generator.initialize(algorithm.equals("EC") ? 256 : 2048);
         KeyPair keys = generator.generateKeyPair();
-        byte[] pkcs8 = keys.getPrivate().getEncoded();
-        byte[] inner = OlderKeys.inner(algorithm, pkcs8);
+        byte[] inner = PrivateKeyInfo.getInstance(keys.getPrivate().getEncoded())
+                .getPrivateKey()
+                .getOctets();
+        if (algorithm.equals("EC")) {
+            // openssl writes the curve into the key itself, Java does not
+            inner = new ECPrivateKey(256, ECPrivateKey.getInstance(inner).getKey(), SECObjectIdentifiers.secp256r1)
+                    .getEncoded();
+        }
         replace(ca.certificate(new CertificateSpec("dc1").loopback(), keys), keys);
         Files.writeString(
                 files.key(),
                 algorithm.equals("EC")
-                        ? SEC1.formatted(TestCa.pem("EC PRIVATE KEY", inner))
-                        : TestCa.pem("RSA PRIVATE KEY", inner));
+                        ? SEC1.formatted(Pem.encode("EC PRIVATE KEY", inner))
+                        : Pem.encode("RSA PRIVATE KEY", inner));
 
         assertThat(TlsMaterial.read(files, NOW).key.getAlgorithm()).isEqualTo(algorithm);
+    }
+
+    @Test
+    void when_one_indented_file_with_windows_line_ends_holds_key_and_certificate_then_both_are_read() throws Exception {
+        String both = Files.readString(files.key()) + "subject: dc1\n" + Files.readString(files.certificate());
+        Files.writeString(files.key(), "\uFEFF" + both.indent(2).replace("\n", "\r\n"));
+
+        assertThat(TlsMaterial.read(new TlsFiles(files.key(), files.key(), files.ca()), NOW).chain)
+                .isEqualTo(Pem.certificates(files.certificate()));
     }
 
     @Test
@@ -256,7 +275,7 @@ class TlsMaterialTest {
                         .host("node.example.org")
                         .host("*.example.net")
                         .loopback()
-                        .address(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+                        .address("::1"),
                 TestCa.newKeys());
         X509Certificate certificate = (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));

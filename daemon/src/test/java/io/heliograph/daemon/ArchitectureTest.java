@@ -44,7 +44,6 @@ class ArchitectureTest {
     private static final String DAEMON = ROOT + "daemon";
     private static final String[] CLIENT_LIBRARIES = {
         "com.orbitz..",
-        "okhttp3..",
         "retrofit2..",
         "org.apache.curator..",
         "org.apache.zookeeper..",
@@ -159,6 +158,11 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(CLIENT_LIBRARIES));
+        hold(noClasses()
+                .that(not(resideInAnyPackage(ROOT + "kv.consul..", DAEMON + ".cli.client")))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("okhttp3.."));
     }
 
     @Test

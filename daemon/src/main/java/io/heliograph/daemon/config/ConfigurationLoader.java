@@ -322,7 +322,7 @@ public final class ConfigurationLoader {
         TlsFiles own = tls.own();
         checkCa(at, "ca", tls.ca());
         if (own != null) {
-            check(at, "certificate", () -> TlsContext.clientWithCertificate(own.certificate(), own.key(), now));
+            check(at, "certificate", () -> TlsContext.clientWithDefaultCas(Optional.of(own), now));
         }
         return tls;
     }

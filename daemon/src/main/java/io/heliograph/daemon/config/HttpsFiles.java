@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLSocketFactory;
 
 /**
  * PEM files for HTTPS clients of the API.
@@ -22,28 +20,14 @@ public record HttpsFiles(Optional<Path> ca, Optional<Path> certificate, Optional
     public static final HttpsFiles NONE = new HttpsFiles(Optional.empty(), Optional.empty(), Optional.empty());
 
     /**
-     * Creates sockets that verify the server's certificate. The caller must enable the check of its host name.
+     * Creates a context that verifies the server's certificate. The caller must check its host name.
      *
      * @param now certificates must be valid at this time
      * @throws IOException with one line that names the file, when a file is missing, is not PEM, or does not match the
      *     others
      */
-    public SSLSocketFactory socketFactory(Instant now) throws IOException {
-        return context(now).getSocketFactory();
-    }
-
-    private SSLContext context(Instant now) throws IOException {
-        if (ca.isPresent()) {
-            Optional<TlsFiles> own = certificate.map(file -> new TlsFiles(file, key.orElseThrow(), ca.get()));
-            return TlsContext.client(ca.get(), own, now).context();
-        }
-        if (certificate.isPresent()) {
-            return TlsContext.clientWithCertificate(certificate.get(), key.orElseThrow(), now);
-        }
-        try {
-            return SSLContext.getDefault();
-        } catch (java.security.NoSuchAlgorithmException e) {
-            throw new IOException("this Java runtime does not support TLS: " + e.getMessage(), e);
-        }
+    public TlsContext context(Instant now) throws IOException {
+        Optional<TlsFiles> own = certificate.map(file -> new TlsFiles(file, key.orElseThrow(), ca.orElse(file)));
+        return ca.isPresent() ? TlsContext.client(ca.get(), own, now) : TlsContext.clientWithDefaultCas(own, now);
     }
 }

@@ -50,15 +50,18 @@ public record TlsContext(SSLContext context, X509TrustManager trust) {
     }
 
     /**
-     * Creates the context of a client that has a certificate and trusts the CAs of the Java runtime.
+     * Creates the context of a client that trusts the CAs of the Java runtime.
      *
-     * @param certificate certificate of the client, then intermediate certificates
-     * @param key its private key
+     * @param own certificate and key of the client, empty to use none; its CA file is not read
      * @param now the certificate must be valid at this time
      * @throws TlsFilesException if a file is missing or not usable, or certificate and key do not match
      */
-    public static SSLContext clientWithCertificate(Path certificate, Path key, Instant now) throws TlsFilesException {
-        return create(Part.CERTIFICATE, certificate, () -> context(keys(certificate, key, now), null));
+    public static TlsContext clientWithDefaultCas(Optional<TlsFiles> own, Instant now) throws TlsFilesException {
+        Path blamed = own.map(TlsFiles::certificate).orElse(Path.of("cacerts"));
+        return create(Part.CERTIFICATE, blamed, () -> {
+            X509TrustManager trust = TlsMaterial.defaultTrustManager();
+            return new TlsContext(context(own.isEmpty() ? null : keys(own.get(), now), trust), trust);
+        });
     }
 
     /**
@@ -90,10 +93,10 @@ public record TlsContext(SSLContext context, X509TrustManager trust) {
         }
     }
 
-    private static SSLContext context(KeyManager @Nullable [] keys, @Nullable X509TrustManager trust)
+    private static SSLContext context(KeyManager @Nullable [] keys, X509TrustManager trust)
             throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(keys, trust == null ? null : new TrustManager[] {trust}, null);
+        context.init(keys, new TrustManager[] {trust}, null);
         return context;
     }
 

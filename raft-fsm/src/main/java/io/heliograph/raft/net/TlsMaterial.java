@@ -180,6 +180,15 @@ public final class TlsMaterial {
         for (int i = 0; i < caCertificates.size(); i++) {
             trusted.setCertificateEntry("ca-" + i, caCertificates.get(i));
         }
+        return trustManagerOf(trusted);
+    }
+
+    /** Trusts the CAs of the Java runtime. */
+    static X509TrustManager defaultTrustManager() throws GeneralSecurityException {
+        return trustManagerOf(null);
+    }
+
+    private static X509TrustManager trustManagerOf(@Nullable KeyStore trusted) throws GeneralSecurityException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         factory.init(trusted);
         for (TrustManager manager : factory.getTrustManagers()) {

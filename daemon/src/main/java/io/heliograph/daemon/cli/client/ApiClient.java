@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.cli.client.RawHttpClient.RawResponse;
+import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
@@ -48,7 +48,7 @@ public final class ApiClient {
     private final List<Endpoint> endpoints;
     private final Duration timeout;
     private final Consumer<String> log;
-    private final RawHttpClient http;
+    private final HttpTransport http;
     private @Nullable Endpoint current;
 
     /**
@@ -60,7 +60,7 @@ public final class ApiClient {
         this.endpoints = List.copyOf(endpoints);
         this.timeout = timeout;
         this.log = log;
-        this.http = new RawHttpClient(credentials);
+        this.http = new HttpTransport(credentials);
     }
 
     public static ObjectNode object() {
@@ -186,23 +186,23 @@ public final class ApiClient {
         Duration limit = timeout.compareTo(LIVENESS_TIMEOUT) < 0 ? timeout : LIVENESS_TIMEOUT;
         try {
             http.send(endpoint.at("/health/live"), "GET", "", limit);
-        } catch (RawHttpClient.NotSentException e) {
+        } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
         } catch (IOException e) {
             throw new TryNextNodeException(endpoint + " does not respond");
         }
     }
 
-    private static TryNextNodeException unreachable(Endpoint endpoint, RawHttpClient.NotSentException e) {
+    private static TryNextNodeException unreachable(Endpoint endpoint, HttpTransport.NotSentException e) {
         return new TryNextNodeException(endpoint + " cannot be reached: " + e.getMessage());
     }
 
     private RawResponse send(Endpoint endpoint, Request request) throws TryNextNodeException {
         try {
             return http.send(endpoint.at(request.path()), request.method(), request.body(), timeout);
-        } catch (RawHttpClient.NotSentException e) {
+        } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
-        } catch (RawHttpClient.ResponseTimeoutException e) {
+        } catch (HttpTransport.ResponseTimeoutException e) {
             throw noResponse(request, endpoint + " did not respond within " + timeout.toMillis() + " ms");
         } catch (IOException e) {
             throw noResponse(request, "the connection to " + endpoint + " broke: " + e.getMessage());

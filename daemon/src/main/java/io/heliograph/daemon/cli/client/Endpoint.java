@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli.client;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.net.URI;
+import okhttp3.HttpUrl;
 
 /**
  * Address of a node's HTTP API.
@@ -24,14 +25,16 @@ public record Endpoint(String base) {
             base = base.substring(0, base.length() - "/api".length());
         }
         URI uri = uri(base, text);
-        boolean isHttp = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
         if (uri.getRawUserInfo() != null) {
             throw new CliException(
                     ExitCodes.USAGE,
                     "user and password are not allowed in the URL of an endpoint, because other users could read them;"
                             + " use --token-file or HELIOGRAPH_TOKEN_FILE");
         }
-        if (!isHttp || uri.getHost() == null || uri.getRawQuery() != null || uri.getRawFragment() != null) {
+        if (HttpUrl.parse(base) == null
+                || uri.getHost() == null
+                || uri.getRawQuery() != null
+                || uri.getRawFragment() != null) {
             throw invalid(text);
         }
         return new Endpoint(base);
@@ -50,9 +53,9 @@ public record Endpoint(String base) {
     }
 
     /** URL of an API path on this node. */
-    URI at(String path) {
+    HttpUrl at(String path) {
         try {
-            return URI.create(base + path);
+            return HttpUrl.get(URI.create(base + path).toString());
         } catch (IllegalArgumentException e) {
             throw new CliException(ExitCodes.USAGE, "'" + path + "' is not a valid URL path");
         }

@@ -56,31 +56,31 @@
     <zookeeper.version>3.9.6</zookeeper.version>
     <commons-lang3.version>3.20.0</commons-lang3.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <classgraph.version>4.8.181</classgraph.version>
+    <classgraph.version>4.8.200</classgraph.version>
     <asm.version>9.9.1</asm.version>
     <objenesis.version>3.4</objenesis.version>
-    <typesafe-config.version>1.4.5</typesafe-config.version>
+    <typesafe-config.version>1.4.10</typesafe-config.version>
 
     <bouncycastle.version>1.87</bouncycastle.version>
     <jetty.version>12.1.15</jetty.version>
     <jackson.version>2.22.4</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.17.3</micrometer.version>
     <hikari.version>7.1.0</hikari.version>
     <mariadb-java-client.version>3.5.11</mariadb-java-client.version>
     <postgresql.version>42.7.15</postgresql.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
-    <jspecify.version>1.0.0</jspecify.version>
+    <jspecify.version>1.0.1</jspecify.version>
 
-    <junit.version>5.14.3</junit.version>
+    <junit.version>5.14.5</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.4.2</archunit.version>
 
     <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.12.12</nullaway.version>
+    <nullaway.version>0.12.15</nullaway.version>
     <spotless.version>2.46.1</spotless.version>
     <palantir-java-format.version>2.50.0</palantir-java-format.version>
   </properties>
@@ -380,7 +380,7 @@
       <dependency>
         <groupId>org.checkerframework</groupId>
         <artifactId>checker-qual</artifactId>
-        <version>3.52.0</version>
+        <version>3.52.1</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>
@@ -400,7 +400,7 @@
       <dependency>
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
-        <version>1.5.6</version>
+        <version>1.5.9</version>
         <exclusions>
           <exclusion>
             <groupId>com.fasterxml.jackson.dataformat</groupId>
@@ -461,7 +461,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.5.6</version>
           <configuration>
             <excludedGroups>${tests.without}</excludedGroups>
             <!-- The longest classes are late in the alphabet. Started last, they would leave the other forks idle. -->
@@ -473,7 +473,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.5.6</version>
           <configuration>
             <!-- These JVMs mostly wait for other processes: leave the CPU to those. -->
             <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
@@ -482,7 +482,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -517,7 +517,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.6.3</version>
         <executions>
           <execution>
             <id>one-version-of-everything</id>

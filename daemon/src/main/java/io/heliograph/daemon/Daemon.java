@@ -3,6 +3,7 @@ package io.heliograph.daemon;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
@@ -248,7 +249,7 @@ public final class Daemon implements AutoCloseable {
     private static void startTasks(LocalNode node, WriteService writes, OpenParts parts) {
         ReplicatedLog log = node.log();
         StateMachine machine = node.machine();
-        FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes);
+        FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes, FormatLevel.SUPPORTED.highest());
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
         NameFollower names = new NameFollower(log, machine::state, writes);
         parts.add(PeriodicTask.start("name-follower", NameFollower.PAUSE, names::round));
@@ -358,7 +359,8 @@ public final class Daemon implements AutoCloseable {
                 resolver,
                 InstantSource.system(),
                 node.configuration().kv().masterPrefix(),
-                node.configuration().http().requestTimeout());
+                node.configuration().http().requestTimeout(),
+                FormatLevel.SUPPORTED);
     }
 
     private static void watch(LocalNode node, Topology topology, Metrics metrics) {

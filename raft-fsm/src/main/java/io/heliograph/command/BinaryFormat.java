@@ -107,23 +107,17 @@ public final class BinaryFormat {
         return known;
     }
 
-    /**
-     * Writes a byte, 0 for none, then the rest.
-     *
-     * @param level the format level of the group
-     */
-    public static void writeWatch(DataOutputStream out, int level, @Nullable Watch watch) throws IOException {
+    /** Writes a byte, 0 for none, then the rest. */
+    public static void writeWatch(DataOutputStream out, @Nullable Watch watch) throws IOException {
         out.writeByte(watch == null ? 0 : watch.kind().wireId());
         if (watch != null) {
             writeHostPorts(out, watch.servers());
             writeHostPorts(out, watch.eligible());
-            if (level > 2) {
-                writeKnown(out, watch.known());
-            }
+            writeKnown(out, watch.known());
         }
     }
 
-    public static @Nullable Watch readWatch(DataInputStream in, int level) throws IOException {
+    public static @Nullable Watch readWatch(DataInputStream in) throws IOException {
         in.mark(1);
         if (in.readUnsignedByte() == 0) {
             return null;
@@ -133,7 +127,7 @@ public final class BinaryFormat {
                 readKind(in),
                 readHostPorts(in, Watch.MAX_SERVERS),
                 readHostPorts(in, Watch.MAX_SERVERS),
-                level > 2 ? readKnown(in) : List.of());
+                readKnown(in));
     }
 
     private static void writeSemiSync(DataOutputStream out, SemiSync semiSync) throws IOException {

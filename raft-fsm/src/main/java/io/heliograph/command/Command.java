@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /** Types of command, with their numbers in the log and their {@link FormatLevel}. Numbers are never reused. */
+    /** Types of command, with their numbers in the log. Numbers are never reused. A new type needs a {@link FormatLevel}. */
     enum Type {
         BARRIER(1, Barrier.class),
         SET_MASTER(2, SetMaster.class),
@@ -30,60 +30,41 @@ public sealed interface Command {
         DELETE_CLUSTER(8, DeleteCluster.class),
         ATTRIBUTED(9, Attributed.class),
         SET_ALIAS(10, SetAlias.class),
-        BEGIN_EPOCH(11, BeginEpoch.class),
         BEGIN_GROUP(12, BeginGroup.class),
-        SET_MASTER_OF_GENERATION(13, 2, SetMasterOfGeneration.class),
-        RAISE_LEVEL(14, 2, RaiseLevel.class),
-        WATCH_CLUSTER(15, 2, WatchCluster.class),
-        UNWATCH_CLUSTER(16, 2, UnwatchCluster.class),
-        SET_ELIGIBLE(17, 2, SetEligible.class),
-        SET_OBSERVED_MASTER(18, 2, SetObservedMaster.class),
-        BLANK_MASTER(19, 2, BlankMaster.class),
-        SET_KNOWN(20, 3, SetKnown.class),
-        CREATE_TOKEN(21, 4, CreateToken.class),
-        REVOKE_TOKEN(22, 4, RevokeToken.class),
-        RECORD_NOTIFIED(24, 4, RecordNotified.class),
-        BEGIN_MOVE(25, 5, BeginMove.class),
-        OPEN_MASTER(26, 5, OpenMaster.class),
-        END_MOVE(27, 5, EndMove.class),
-        SET_POLICY(28, 5, SetPolicy.class),
-        REVOKE_ADMIN(29, 6, RevokeAdmin.class),
-        PAUSE(30, 7, Pause.class),
-        PREFER(31, 7, Prefer.class);
+        RAISE_LEVEL(14, RaiseLevel.class),
+        WATCH_CLUSTER(15, WatchCluster.class),
+        UNWATCH_CLUSTER(16, UnwatchCluster.class),
+        SET_OBSERVED_MASTER(18, SetObservedMaster.class),
+        BLANK_MASTER(19, BlankMaster.class),
+        SET_KNOWN(20, SetKnown.class),
+        CREATE_TOKEN(21, CreateToken.class),
+        REVOKE_TOKEN(22, RevokeToken.class),
+        RECORD_NOTIFIED(24, RecordNotified.class),
+        BEGIN_MOVE(25, BeginMove.class),
+        OPEN_MASTER(26, OpenMaster.class),
+        END_MOVE(27, EndMove.class),
+        SET_POLICY(28, SetPolicy.class),
+        PAUSE(30, Pause.class),
+        PREFER(31, Prefer.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
 
         private final int wireId;
-        private final int level;
         private final Class<? extends Command> command;
 
         Type(int wireId, Class<? extends Command> command) {
-            this(wireId, FormatLevel.FIRST, command);
-        }
-
-        Type(int wireId, int level, Class<? extends Command> command) {
             this.wireId = wireId;
-            this.level = level;
             this.command = command;
         }
 
         public int wireId() {
             return wireId;
         }
-
-        public int level() {
-            return level;
-        }
     }
 
     default Type type() {
         return Objects.requireNonNull(Type.BY_CLASS.get(getClass()));
-    }
-
-    /** The lowest level of a group whose members can all read this command. */
-    default int level() {
-        return type().level;
     }
 
     /** Changes nothing. A node that has applied it has applied all commands before it. */
@@ -99,6 +80,8 @@ public sealed interface Command {
      * @param register whether to register an unknown alias or to reject it
      * @param reason reason for the failover history; at most {@value #MAX_REASON} characters
      * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param generation number of the promotion, which a failover tool counts; 0 for none. The command is rejected if the cluster has
+     *     a master of a higher generation, so late and repeated calls of the tool change nothing
      */
     record SetMaster(
             String alias,
@@ -107,28 +90,18 @@ public sealed interface Command {
             @Nullable HostPort expected,
             boolean register,
             String reason,
-            long decidedAt)
+            long decidedAt,
+            long generation)
             implements Command {
         public SetMaster {
             checkAlias(alias);
             checkPrefix(prefix);
+            if (generation < 0) {
+                throw new IllegalArgumentException("a generation is at least 1, not " + generation);
+            }
             if (reason.length() > MAX_REASON) {
                 throw new IllegalArgumentException(
                         "a reason has at most " + MAX_REASON + " characters, not " + reason.length());
-            }
-        }
-    }
-
-    /**
-     * As {@link SetMaster}, but is rejected if the cluster has got a master of a higher generation already. Late and repeated
-     * calls of a failover tool thus change nothing.
-     *
-     * @param generation number of the promotion, which the tool counts; at least 1
-     */
-    record SetMasterOfGeneration(SetMaster command, long generation) implements Command {
-        public SetMasterOfGeneration {
-            if (generation < 1) {
-                throw new IllegalArgumentException("a generation is at least 1, not " + generation);
             }
         }
     }
@@ -144,19 +117,9 @@ public sealed interface Command {
     record UnwatchCluster(String alias) implements Command {}
 
     /**
-     * Sets the servers that may become the master of a watched cluster.
+     * Sets the servers that may become the master of a watched cluster, with their positions.
      *
      * @param revision revision of the cluster that this is based on; with another one, nothing changes
-     */
-    record SetEligible(String alias, long revision, List<HostPort> eligible) implements Command {
-        public SetEligible {
-            eligible = Watch.sorted(eligible);
-        }
-    }
-
-    /**
-     * As {@link SetEligible}, with what is known of the servers.
-     *
      * @param known the master and the eligible servers
      */
     record SetKnown(String alias, long revision, List<KnownServer> known) implements Command {
@@ -170,13 +133,8 @@ public sealed interface Command {
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes. The name of the
      *     old master would not be enough: it may have become the master again
-     * @param eligible see {@link Watch}
      */
-    record SetObservedMaster(SetMaster command, long revision, List<HostPort> eligible) implements Command {
-        public SetObservedMaster {
-            eligible = Watch.sorted(eligible);
-        }
-    }
+    record SetObservedMaster(SetMaster command, long revision) implements Command {}
 
     /**
      * Empties the keys of a watched cluster, whose master is gone, until a master is published.
@@ -241,23 +199,13 @@ public sealed interface Command {
      * Ends the access of a caller.
      *
      * @param fileHashes hashes of tokens with this name in the tokens files of nodes: all nodes ignore them from now on
+     * @param otherAdmins hashes of the other tokens that can always create tokens; empty to skip the check. The command is rejected if
+     *     all of them are revoked, because two administrators can revoke each other at the same time
      */
-    record RevokeToken(String name, List<String> fileHashes) implements Command {
+    record RevokeToken(String name, List<String> fileHashes, List<String> otherAdmins) implements Command {
         public RevokeToken {
             fileHashes = List.copyOf(fileHashes);
-        }
-    }
-
-    /**
-     * As {@link RevokeToken}, for a token that can always create others. The last one stays: two administrators can revoke each other at the same
-     * time.
-     *
-     * @param others hashes of others that can do so, too
-     */
-    record RevokeAdmin(String name, List<String> fileHashes, List<String> others) implements Command {
-        public RevokeAdmin {
-            fileHashes = List.copyOf(fileHashes);
-            others = List.copyOf(others);
+            otherAdmins = List.copyOf(otherAdmins);
         }
     }
 
@@ -325,21 +273,11 @@ public sealed interface Command {
     }
 
     /**
-     * Raises the epoch for later writes; existing write sets keep their revisions. A restored group starts with it: its
-     * new writes are then newer than those of another group that was restored from the same snapshot, and its old write
-     * sets do not overwrite them.
+     * Gives the group a number that distinguishes it from other groups of the same name, and raises the epoch for later writes.
+     * Every group needs a number before its first write; a group that has one keeps it.
      *
-     * @param atLeast 1 to {@link Revision#MAX_EPOCH}
-     */
-    record BeginEpoch(long atLeast) implements Command {
-        public BeginEpoch {
-            checkEpoch(atLeast);
-        }
-    }
-
-    /**
-     * As {@link BeginEpoch}, and gives the group a number that distinguishes it from other groups of the same name.
-     * Every group needs one before its first write. A group that has a number keeps it.
+     * <p>Existing write sets keep their revisions. The new writes of a restored group are thus newer than those of another group that
+     * was restored from the same snapshot, and its old write sets do not overwrite them.
      *
      * @param atLeast 1 to {@link Revision#MAX_EPOCH}
      * @param group number of the group; not 0
@@ -367,11 +305,6 @@ public sealed interface Command {
             if (command instanceof Attributed) {
                 throw new IllegalArgumentException("attributed commands are not nested");
             }
-        }
-
-        @Override
-        public int level() {
-            return command.level();
         }
     }
 

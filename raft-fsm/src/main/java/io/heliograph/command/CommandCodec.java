@@ -3,7 +3,6 @@ package io.heliograph.command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
-import io.heliograph.command.Command.BeginEpoch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginMove;
 import io.heliograph.command.Command.BlankMaster;
@@ -19,19 +18,15 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
-import io.heliograph.command.Command.SetEligible;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetMasterOfGeneration;
 import io.heliograph.command.Command.SetObservedMaster;
 import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Command.UnwatchCluster;
 import io.heliograph.command.Command.WatchCluster;
-import io.heliograph.net.HostPort;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -68,10 +63,6 @@ public final class CommandCodec {
         switch (command.type()) {
             case BARRIER -> {}
             case SET_MASTER -> writeSetMaster(out, (SetMaster) command);
-            case SET_MASTER_OF_GENERATION -> {
-                out.writeLong(((SetMasterOfGeneration) command).generation());
-                writeSetMaster(out, ((SetMasterOfGeneration) command).command());
-            }
             case RAISE_LEVEL -> out.writeInt(((RaiseLevel) command).atLeast());
             case WATCH_CLUSTER -> {
                 BinaryFormat.writeString(out, ((WatchCluster) command).alias());
@@ -79,11 +70,6 @@ public final class CommandCodec {
                 BinaryFormat.writeHostPorts(out, ((WatchCluster) command).servers());
             }
             case UNWATCH_CLUSTER -> BinaryFormat.writeString(out, ((UnwatchCluster) command).alias());
-            case SET_ELIGIBLE -> {
-                BinaryFormat.writeString(out, ((SetEligible) command).alias());
-                out.writeLong(((SetEligible) command).revision());
-                BinaryFormat.writeHostPorts(out, ((SetEligible) command).eligible());
-            }
             case SET_KNOWN -> {
                 BinaryFormat.writeString(out, ((SetKnown) command).alias());
                 out.writeLong(((SetKnown) command).revision());
@@ -91,7 +77,6 @@ public final class CommandCodec {
             }
             case SET_OBSERVED_MASTER -> {
                 out.writeLong(((SetObservedMaster) command).revision());
-                BinaryFormat.writeHostPorts(out, ((SetObservedMaster) command).eligible());
                 writeSetMaster(out, ((SetObservedMaster) command).command());
             }
             case BLANK_MASTER -> {
@@ -104,7 +89,6 @@ public final class CommandCodec {
             case DELETE_ENTRY -> BinaryFormat.writeString(out, ((DeleteEntry) command).key());
             case DELETE_CLUSTER -> BinaryFormat.writeString(out, ((DeleteCluster) command).alias());
             case RAISE_EPOCH -> out.writeLong(((RaiseEpoch) command).atLeast());
-            case BEGIN_EPOCH -> out.writeLong(((BeginEpoch) command).atLeast());
             case BEGIN_GROUP -> {
                 out.writeLong(((BeginGroup) command).atLeast());
                 out.writeLong(((BeginGroup) command).group());
@@ -115,11 +99,7 @@ public final class CommandCodec {
             case REVOKE_TOKEN -> {
                 BinaryFormat.writeString(out, ((RevokeToken) command).name());
                 BinaryFormat.writeStrings(out, ((RevokeToken) command).fileHashes());
-            }
-            case REVOKE_ADMIN -> {
-                BinaryFormat.writeString(out, ((RevokeAdmin) command).name());
-                BinaryFormat.writeStrings(out, ((RevokeAdmin) command).fileHashes());
-                BinaryFormat.writeStrings(out, ((RevokeAdmin) command).others());
+                BinaryFormat.writeStrings(out, ((RevokeToken) command).otherAdmins());
             }
 
             case RECORD_NOTIFIED -> out.writeLong(((RecordNotified) command).revision());
@@ -189,26 +169,17 @@ public final class CommandCodec {
                 return switch (type) {
                     case BARRIER -> new Barrier();
                     case SET_MASTER -> readSetMaster(in);
-                    case SET_MASTER_OF_GENERATION -> {
-                        long generation = in.readLong();
-                        yield new SetMasterOfGeneration(readSetMaster(in), generation);
-                    }
                     case RAISE_LEVEL -> new RaiseLevel(in.readInt());
                     case WATCH_CLUSTER -> new WatchCluster(
                             BinaryFormat.readString(in),
                             BinaryFormat.readKind(in),
                             BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS));
                     case UNWATCH_CLUSTER -> new UnwatchCluster(BinaryFormat.readString(in));
-                    case SET_ELIGIBLE -> new SetEligible(
-                            BinaryFormat.readString(in),
-                            in.readLong(),
-                            BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS));
                     case SET_KNOWN -> new SetKnown(
                             BinaryFormat.readString(in), in.readLong(), BinaryFormat.readKnown(in));
                     case SET_OBSERVED_MASTER -> {
                         long revision = in.readLong();
-                        List<HostPort> eligible = BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS);
-                        yield new SetObservedMaster(readSetMaster(in), revision, eligible);
+                        yield new SetObservedMaster(readSetMaster(in), revision);
                     }
                     case BLANK_MASTER -> new BlankMaster(BinaryFormat.readString(in), in.readLong(), in.readLong());
                     case SUBMIT_MASTERS -> readSubmitMasters(in);
@@ -216,7 +187,6 @@ public final class CommandCodec {
                     case DELETE_ENTRY -> new DeleteEntry(BinaryFormat.readString(in));
                     case DELETE_CLUSTER -> new DeleteCluster(BinaryFormat.readString(in));
                     case RAISE_EPOCH -> new RaiseEpoch(in.readLong());
-                    case BEGIN_EPOCH -> new BeginEpoch(in.readLong());
                     case BEGIN_GROUP -> new BeginGroup(in.readLong(), in.readLong());
                     case PUT_ENTRY -> new PutEntry(BinaryFormat.readEntry(in));
                     case SET_ALIAS -> new SetAlias(
@@ -225,8 +195,7 @@ public final class CommandCodec {
                             BinaryFormat.readString(in),
                             in.readLong());
                     case CREATE_TOKEN -> new CreateToken(BinaryFormat.readToken(in));
-                    case REVOKE_TOKEN -> new RevokeToken(BinaryFormat.readString(in), BinaryFormat.readStrings(in));
-                    case REVOKE_ADMIN -> new RevokeAdmin(
+                    case REVOKE_TOKEN -> new RevokeToken(
                             BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
                     case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
                     case BEGIN_MOVE -> new BeginMove(
@@ -278,6 +247,7 @@ public final class CommandCodec {
         out.writeBoolean(command.register());
         BinaryFormat.writeString(out, command.reason());
         out.writeLong(command.decidedAt());
+        out.writeLong(command.generation());
     }
 
     private static SetMaster readSetMaster(DataInputStream in) throws IOException {
@@ -288,6 +258,7 @@ public final class CommandCodec {
                 BinaryFormat.readOptionalHostPort(in),
                 in.readBoolean(),
                 BinaryFormat.readString(in),
+                in.readLong(),
                 in.readLong());
     }
 

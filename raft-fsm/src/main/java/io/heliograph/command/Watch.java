@@ -57,8 +57,8 @@ public record Watch(Kind kind, List<HostPort> servers, List<HostPort> eligible, 
                 .toList();
     }
 
-    /** Forgets what is known of the servers. */
-    public Watch withEligible(List<HostPort> next) {
-        return new Watch(kind, servers, next);
+    /** Forgets which servers are eligible, and what is known of them. */
+    public Watch withoutEligible() {
+        return new Watch(kind, servers, List.of());
     }
 }

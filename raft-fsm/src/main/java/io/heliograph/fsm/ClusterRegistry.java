@@ -1,6 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
@@ -40,7 +39,6 @@ public final class ClusterRegistry {
     private final Map<HostPort, NavigableSet<String>> watchers = new ConcurrentHashMap<>();
 
     private final PartsHash hash = new PartsHash();
-    private int level = FormatLevel.FIRST;
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(byAlias.get(alias));
@@ -145,15 +143,8 @@ public final class ClusterRegistry {
         return hash.value();
     }
 
-    /** The hash covers what a snapshot of this format level has. */
-    void setLevel(int next) {
-        byAlias.values().forEach(cluster -> hash.remove(part(cluster)));
-        level = next;
-        byAlias.values().forEach(cluster -> hash.add(part(cluster)));
-    }
-
-    private PartsHash.Part part(RegisteredCluster cluster) {
-        return out -> SnapshotCodec.writeCluster(out, level, cluster);
+    private static PartsHash.Part part(RegisteredCluster cluster) {
+        return out -> SnapshotCodec.writeCluster(out, cluster);
     }
 
     private static List<String> addressesOf(@Nullable RegisteredCluster cluster) {

@@ -83,10 +83,7 @@ public final class ReplicatedState {
         return epoch;
     }
 
-    /**
-     * Number of this group, as in its stores; 0 before {@code BeginGroup}. The nodes' identity files have the same one, except in
-     * groups that an early version created: their stores must keep this one.
-     */
+    /** Number of this group, as in its stores and in the identity files of its nodes; 0 before {@code BeginGroup}. */
     public long group() {
         return group;
     }
@@ -115,10 +112,7 @@ public final class ReplicatedState {
     }
 
     void raiseLevel(int atLeast) {
-        if (atLeast > level) {
-            level = atLeast;
-            clusters.setLevel(level);
-        }
+        level = Math.max(level, atLeast);
     }
 
     void setGroup(long number) {

@@ -2,8 +2,6 @@ package io.heliograph.fsm;
 
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.BinaryFormat;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverWishes;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Move;
 import io.heliograph.kv.Revision;
@@ -22,47 +20,26 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * Binary format of the replicated state. Big-endian: the letters {@code HGSN}, int format version, cluster name, long
+ * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, cluster name, long
  * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
  * clusters sorted by alias, failovers oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
  * {@link ReplicatedState#pausedUntil}, and the CRC32C of all this as an int.
  */
 final class SnapshotCodec {
 
-    static final int MAGIC = 0x4847534E;
-    /** From the second format level on, each level has its own version: this one plus the level. */
-    private static final int VERSION_OF_LEVEL_0 = 4;
-
-    /** First version: no deletions, no times. */
-    private static final int VERSION_WITHOUT_DELETIONS = 1;
-
-    /** Failovers have no caller. */
-    private static final int VERSION_WITHOUT_CALLERS = 2;
-
-    /** No flag for restored groups. */
-    private static final int VERSION_WITHOUT_RESTORED = 3;
-
-    /** No group number. */
-    private static final int VERSION_WITHOUT_GROUP = 4;
-
-    /** Clusters have no generation, and are not watched. */
-    private static final int VERSION_WITHOUT_GENERATION = 5;
-
-    /** No tokens. */
-    private static final int VERSION_WITHOUT_TOKENS = 7;
-
-    /** Clusters have no move. */
-    private static final int VERSION_WITHOUT_MOVES = 8;
-
-    /** Clusters have no wishes for failovers, and there are no pauses. */
-    private static final int VERSION_WITHOUT_WISHES = 10;
+    static final int MAGIC = 0x48475354;
 
     private static final int CHECKSUM_BYTES = Integer.BYTES;
 
     private final String cluster;
+    private final int highestLevel;
 
-    SnapshotCodec(String cluster) {
+    /**
+     * @param highestLevel snapshots of a higher {@link FormatLevel} are rejected
+     */
+    SnapshotCodec(String cluster, int highestLevel) {
         this.cluster = cluster;
+        this.highestLevel = highestLevel;
     }
 
     byte[] encode(ReplicatedState state) {
@@ -70,27 +47,18 @@ final class SnapshotCodec {
         DataOutputStream out = new DataOutputStream(bytes);
         try {
             out.writeInt(MAGIC);
-            int version = state.group() == 0 && state.level() == FormatLevel.FIRST
-                    ? VERSION_WITHOUT_GROUP
-                    : VERSION_OF_LEVEL_0 + state.level();
-            out.writeInt(version);
+            out.writeInt(state.level());
             BinaryFormat.writeString(out, cluster);
             out.writeLong(state.epoch());
             out.writeLong(state.lastIndex());
             out.writeBoolean(state.isRestored());
-            if (version > VERSION_WITHOUT_GROUP) {
-                out.writeLong(state.group());
-            }
+            out.writeLong(state.group());
             writeSets(out, List.copyOf(state.desired().all()));
-            writeClusters(out, version, List.copyOf(state.clusters().all()));
+            writeClusters(out, List.copyOf(state.clusters().all()));
             writeFailovers(out, state.failovers().all());
-            if (version > VERSION_WITHOUT_TOKENS) {
-                writeTokens(out, state.tokens());
-                out.writeLong(state.notified());
-            }
-            if (version > VERSION_WITHOUT_WISHES) {
-                out.writeLong(state.pausedUntil());
-            }
+            writeTokens(out, state.tokens());
+            out.writeLong(state.notified());
+            out.writeLong(state.pausedUntil());
             out.writeInt(crc(bytes.toByteArray(), bytes.size()));
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory", e);
@@ -114,9 +82,7 @@ final class SnapshotCodec {
             writeFailovers(out, state.failovers().all());
             writeTokens(out, state.tokens());
             out.writeLong(state.notified());
-            if (state.level() + VERSION_OF_LEVEL_0 > VERSION_WITHOUT_WISHES) {
-                out.writeLong(state.pausedUntil());
-            }
+            out.writeLong(state.pausedUntil());
         } catch (IOException e) {
             throw new UncheckedIOException("writing to memory", e);
         }
@@ -128,13 +94,12 @@ final class SnapshotCodec {
      */
     ReplicatedState decode(byte[] bytes) {
         if (bytes.length < 3 * Integer.BYTES || ByteBuffer.wrap(bytes).getInt() != MAGIC) {
-            throw new SnapshotException("not a snapshot: " + bytes.length + " bytes, without HGSN at the start");
+            throw new SnapshotException("not a snapshot: " + bytes.length + " bytes, without HGST at the start");
         }
-        int version = ByteBuffer.wrap(bytes).getInt(Integer.BYTES);
-        int newest = VERSION_OF_LEVEL_0 + FormatLevel.supported();
-        if (version < VERSION_WITHOUT_DELETIONS || version > newest) {
-            throw new SnapshotException("unknown snapshot format " + version + ", this version knows up to " + newest
-                    + "; run a newer version of heliograph");
+        int level = ByteBuffer.wrap(bytes).getInt(Integer.BYTES);
+        if (level > highestLevel) {
+            throw new SnapshotException("the snapshot has format level " + level + ", this version knows up to "
+                    + highestLevel + "; run a newer version of heliograph");
         }
         int body = bytes.length - CHECKSUM_BYTES;
         if (ByteBuffer.wrap(bytes).getInt(body) != crc(bytes, body)) {
@@ -143,35 +108,29 @@ final class SnapshotCodec {
         DataInputStream in =
                 new DataInputStream(new ByteArrayInputStream(bytes, 2 * Integer.BYTES, body - 2 * Integer.BYTES));
         try {
-            return readBody(in, version);
+            return readBody(in, level);
         } catch (IOException | IllegalArgumentException e) {
             throw new SnapshotException("damaged snapshot: " + e.getMessage(), e);
         }
     }
 
-    private ReplicatedState readBody(DataInputStream in, int version) throws IOException {
+    private ReplicatedState readBody(DataInputStream in, int level) throws IOException {
         String from = BinaryFormat.readString(in);
         if (!from.equals(cluster)) {
             throw new SnapshotException("the snapshot belongs to cluster '" + from + "', not '" + cluster + "'");
         }
         ReplicatedState state = new ReplicatedState(in.readLong(), in.readLong());
-        if (version > VERSION_WITHOUT_RESTORED && in.readBoolean()) {
+        if (in.readBoolean()) {
             state.markRestored();
         }
-        if (version > VERSION_WITHOUT_GROUP) {
-            state.setGroup(in.readLong());
-        }
-        state.raiseLevel(version - VERSION_OF_LEVEL_0);
-        readSets(in, version, state);
-        readClusters(in, version, state);
-        readFailovers(in, version, state);
-        if (version > VERSION_WITHOUT_TOKENS) {
-            state.setTokens(readTokens(in));
-            state.setNotified(in.readLong());
-        }
-        if (version > VERSION_WITHOUT_WISHES) {
-            state.setPausedUntil(in.readLong());
-        }
+        state.setGroup(in.readLong());
+        state.raiseLevel(level);
+        readSets(in, state);
+        readClusters(in, state);
+        readFailovers(in, state);
+        state.setTokens(readTokens(in));
+        state.setNotified(in.readLong());
+        state.setPausedUntil(in.readLong());
         return state;
     }
 
@@ -189,50 +148,42 @@ final class SnapshotCodec {
         BinaryFormat.writeEntries(out, set.entries());
     }
 
-    private static void readSets(DataInputStream in, int version, ReplicatedState state) throws IOException {
+    private static void readSets(DataInputStream in, ReplicatedState state) throws IOException {
         int count = in.readInt();
         for (int i = 0; i < count; i++) {
             Revision revision = new Revision(in.readLong());
-            boolean isOld = version == VERSION_WITHOUT_DELETIONS;
-            long decidedAt = isOld ? 0 : in.readLong();
-            boolean deletion = !isOld && in.readBoolean();
+            long decidedAt = in.readLong();
+            boolean deletion = in.readBoolean();
             WriteSet.Action action = deletion ? WriteSet.Action.DELETE : WriteSet.Action.SET;
             state.desired().put(new WriteSet(revision, decidedAt, action, BinaryFormat.readEntries(in)));
         }
     }
 
-    private static void writeClusters(DataOutputStream out, int version, List<RegisteredCluster> clusters)
-            throws IOException {
+    private static void writeClusters(DataOutputStream out, List<RegisteredCluster> clusters) throws IOException {
         out.writeInt(clusters.size());
         for (RegisteredCluster each : clusters) {
-            writeCluster(out, version - VERSION_OF_LEVEL_0, each);
+            writeCluster(out, each);
         }
     }
 
-    static void writeCluster(DataOutputStream out, int level, RegisteredCluster cluster) throws IOException {
+    static void writeCluster(DataOutputStream out, RegisteredCluster cluster) throws IOException {
         BinaryFormat.writeString(out, cluster.alias());
         BinaryFormat.writeHostPort(out, cluster.name());
         BinaryFormat.writeString(out, cluster.prefix());
         BinaryFormat.writeMaster(out, cluster.master());
         out.writeLong(cluster.revision().value());
-        if (level + VERSION_OF_LEVEL_0 > VERSION_WITHOUT_GENERATION) {
-            out.writeLong(cluster.generation());
-            BinaryFormat.writeWatch(out, level, cluster.watchOrNull());
+        out.writeLong(cluster.generation());
+        BinaryFormat.writeWatch(out, cluster.watchOrNull());
+        BinaryFormat.writePolicy(out, cluster.policy());
+        Move move = cluster.moveOrNull();
+        out.writeBoolean(move != null);
+        if (move != null) {
+            BinaryFormat.writeMove(out, move);
         }
-        if (level + VERSION_OF_LEVEL_0 > VERSION_WITHOUT_MOVES) {
-            BinaryFormat.writePolicy(out, cluster.policy());
-            Move move = cluster.moveOrNull();
-            out.writeBoolean(move != null);
-            if (move != null) {
-                BinaryFormat.writeMove(out, move);
-            }
-        }
-        if (level + VERSION_OF_LEVEL_0 > VERSION_WITHOUT_WISHES) {
-            BinaryFormat.writeWishes(out, cluster.wishes());
-        }
+        BinaryFormat.writeWishes(out, cluster.wishes());
     }
 
-    private static void readClusters(DataInputStream in, int version, ReplicatedState state) throws IOException {
+    private static void readClusters(DataInputStream in, ReplicatedState state) throws IOException {
         int count = in.readInt();
         for (int i = 0; i < count; i++) {
             state.clusters()
@@ -242,13 +193,11 @@ final class SnapshotCodec {
                             BinaryFormat.readString(in),
                             BinaryFormat.readMaster(in),
                             new Revision(in.readLong()),
-                            version > VERSION_WITHOUT_GENERATION ? in.readLong() : 0,
-                            version > VERSION_WITHOUT_GENERATION
-                                    ? BinaryFormat.readWatch(in, version - VERSION_OF_LEVEL_0)
-                                    : null,
-                            version > VERSION_WITHOUT_MOVES ? BinaryFormat.readPolicy(in) : FailoverPolicy.NONE,
-                            version > VERSION_WITHOUT_MOVES && in.readBoolean() ? BinaryFormat.readMove(in) : null,
-                            version > VERSION_WITHOUT_WISHES ? BinaryFormat.readWishes(in) : FailoverWishes.NONE));
+                            in.readLong(),
+                            BinaryFormat.readWatch(in),
+                            BinaryFormat.readPolicy(in),
+                            in.readBoolean() ? BinaryFormat.readMove(in) : null,
+                            BinaryFormat.readWishes(in)));
         }
     }
 
@@ -265,7 +214,7 @@ final class SnapshotCodec {
         }
     }
 
-    private static void readFailovers(DataInputStream in, int version, ReplicatedState state) throws IOException {
+    private static void readFailovers(DataInputStream in, ReplicatedState state) throws IOException {
         int count = in.readInt();
         for (int i = 0; i < count; i++) {
             state.failovers()
@@ -276,7 +225,7 @@ final class SnapshotCodec {
                             BinaryFormat.readString(in),
                             new Revision(in.readLong()),
                             in.readLong(),
-                            version > VERSION_WITHOUT_CALLERS ? BinaryFormat.readString(in) : ""));
+                            BinaryFormat.readString(in)));
         }
     }
 

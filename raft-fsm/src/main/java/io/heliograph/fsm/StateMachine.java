@@ -4,7 +4,6 @@ import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
-import io.heliograph.command.Command.BeginEpoch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginMove;
 import io.heliograph.command.Command.BlankMaster;
@@ -20,13 +19,10 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
-import io.heliograph.command.Command.SetEligible;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetMasterOfGeneration;
 import io.heliograph.command.Command.SetObservedMaster;
 import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
@@ -58,7 +54,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +75,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateMachine {
 
+    private final int highestLevel;
     private final SnapshotCodec snapshots;
     private final StateListener listener;
     private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
@@ -91,7 +87,17 @@ public final class StateMachine {
      * @param listener receives every change
      */
     public StateMachine(String cluster, StateListener listener) {
-        this.snapshots = new SnapshotCodec(cluster);
+        this(cluster, listener, FormatLevel.SUPPORTED.highest());
+    }
+
+    /**
+     * As {@link #StateMachine(String, StateListener)}.
+     *
+     * @param highestLevel the highest {@link FormatLevel} that it accepts in a log or snapshot
+     */
+    public StateMachine(String cluster, StateListener listener, int highestLevel) {
+        this.highestLevel = highestLevel;
+        this.snapshots = new SnapshotCodec(cluster, highestLevel);
         this.listener = listener;
     }
 
@@ -131,14 +137,9 @@ public final class StateMachine {
     private CommandResult decide(ReplicatedState now, long index, Command command, String by) {
         return switch (command.type()) {
             case BARRIER -> new Done(Revision.NONE, false, List.of());
-            case SET_MASTER -> setMaster(now, index, (SetMaster) command, 0, by);
-            case SET_MASTER_OF_GENERATION -> {
-                SetMasterOfGeneration numbered = (SetMasterOfGeneration) command;
-                yield setMaster(now, index, numbered.command(), numbered.generation(), by);
-            }
+            case SET_MASTER -> setMaster(now, index, (SetMaster) command, by);
             case WATCH_CLUSTER -> watch(now, (WatchCluster) command);
             case UNWATCH_CLUSTER -> unwatch(now, index, ((UnwatchCluster) command).alias());
-            case SET_ELIGIBLE -> setEligible(now, (SetEligible) command);
             case SET_KNOWN -> setKnown(now, (SetKnown) command);
             case SET_OBSERVED_MASTER -> setObservedMaster(now, index, (SetObservedMaster) command);
             case BLANK_MASTER -> blankMaster(now, index, (BlankMaster) command);
@@ -154,12 +155,10 @@ public final class StateMachine {
             case DELETE_ENTRY -> deleteEntry(now, index, (DeleteEntry) command);
             case DELETE_CLUSTER -> deleteCluster(now, index, (DeleteCluster) command);
             case RAISE_EPOCH -> raiseEpoch(now, index, (RaiseEpoch) command);
-            case BEGIN_EPOCH -> beginEpoch(now, index, ((BeginEpoch) command).atLeast());
             case BEGIN_GROUP -> beginGroup(now, index, (BeginGroup) command);
             case SET_ALIAS -> setAlias(now, index, (SetAlias) command);
             case CREATE_TOKEN -> createToken(now, ((CreateToken) command).token());
             case REVOKE_TOKEN -> revokeToken(now, (RevokeToken) command);
-            case REVOKE_ADMIN -> revokeAdmin(now, (RevokeAdmin) command);
             case RECORD_NOTIFIED -> {
                 now.setNotified(Math.max(now.notified(), ((RecordNotified) command).revision()));
                 yield new Done(Revision.NONE, true, List.of());
@@ -169,10 +168,8 @@ public final class StateMachine {
         };
     }
 
-    /**
-     * @param generation 0 for none
-     */
-    private CommandResult setMaster(ReplicatedState now, long index, SetMaster command, long generation, String by) {
+    private CommandResult setMaster(ReplicatedState now, long index, SetMaster command, String by) {
+        long generation = command.generation();
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
         if (known.isEmpty() && !command.register()) {
             return unknownCluster(command.alias());
@@ -214,7 +211,7 @@ public final class StateMachine {
                         cluster.master().address().equals(command.master().address()))
                 .map(RegisteredCluster::moveOrNull)
                 .orElse(null);
-        return publishNewMaster(now, index, command, generation, known, move, by);
+        return publishNewMaster(now, index, command, known, move, by);
     }
 
     private static CommandResult watch(ReplicatedState now, WatchCluster command) {
@@ -262,13 +259,6 @@ public final class StateMachine {
                         && cluster.revision().value() == revision);
     }
 
-    private static CommandResult setEligible(ReplicatedState now, SetEligible command) {
-        Optional<RegisteredCluster> known = observed(now, command.alias(), command.revision());
-        known.ifPresent(cluster -> now.clusters()
-                .put(cluster.withWatch(cluster.watch().orElseThrow().withEligible(command.eligible()))));
-        return new Done(Revision.NONE, known.isPresent(), List.of());
-    }
-
     private static CommandResult setKnown(ReplicatedState now, SetKnown command) {
         Optional<RegisteredCluster> known = observed(now, command.alias(), command.revision());
         known.ifPresent(cluster -> {
@@ -288,9 +278,9 @@ public final class StateMachine {
         if (known.isEmpty()) {
             return new Done(Revision.NONE, false, List.of());
         }
-        Done published = publishNewMaster(now, index, set, 0, known, null, "");
+        Done published = publishNewMaster(now, index, set, known, null, "");
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
-        now.clusters().put(next.withWatch(next.watch().orElseThrow().withEligible(command.eligible())));
+        now.clusters().put(next.withWatch(next.watch().orElseThrow().withoutEligible()));
         return published;
     }
 
@@ -348,7 +338,6 @@ public final class StateMachine {
                     now,
                     index,
                     set,
-                    0,
                     known.map(cluster ->
                             isCounted ? cluster.withPolicy(cluster.policy().failedOver(set.decidedAt())) : cluster),
                     next,
@@ -428,7 +417,6 @@ public final class StateMachine {
             ReplicatedState now,
             long index,
             SetMaster command,
-            long generation,
             Optional<RegisteredCluster> known,
             @Nullable Move move,
             String by) {
@@ -443,10 +431,12 @@ public final class StateMachine {
                 command.prefix(),
                 command.master(),
                 revision,
-                Math.max(generation, known.map(RegisteredCluster::generation).orElse(0L)),
+                Math.max(
+                        command.generation(),
+                        known.map(RegisteredCluster::generation).orElse(0L)),
                 // whom the new master has as replicas must be observed first
                 known.flatMap(RegisteredCluster::watch)
-                        .map(watch -> isFailover ? watch.withEligible(List.of()) : watch)
+                        .map(watch -> isFailover ? watch.withoutEligible() : watch)
                         .orElse(null),
                 known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
                 move,
@@ -652,19 +642,15 @@ public final class StateMachine {
         if (now.group() == 0) {
             now.setGroup(command.group());
         }
-        return beginEpoch(now, index, command.atLeast());
-    }
-
-    private static CommandResult beginEpoch(ReplicatedState now, long index, long atLeast) {
-        boolean isNew = now.isRestored() || atLeast > now.epoch();
-        now.raiseEpoch(atLeast);
+        boolean isNew = now.isRestored() || command.atLeast() > now.epoch();
+        now.raiseEpoch(command.atLeast());
         return new Done(isNew ? Revision.of(now.epoch(), index) : Revision.NONE, isNew, List.of());
     }
 
-    private static Done raiseLevel(ReplicatedState now, RaiseLevel command) {
-        if (command.atLeast() > FormatLevel.supported()) {
+    private Done raiseLevel(ReplicatedState now, RaiseLevel command) {
+        if (command.atLeast() > highestLevel) {
             throw new UndecodableCommandException("the group uses format level " + command.atLeast()
-                    + ", this version knows up to " + FormatLevel.supported() + "; run a newer version of heliograph");
+                    + ", this version knows up to " + highestLevel + "; run a newer version of heliograph");
         }
         boolean isHigher = command.atLeast() > now.level();
         now.raiseLevel(command.atLeast());
@@ -702,31 +688,25 @@ public final class StateMachine {
     private static CommandResult revokeToken(ReplicatedState now, RevokeToken command) {
         Map<String, AccessToken> next = new HashMap<>(now.tokens().byName());
         Set<String> revoked = new HashSet<>(now.tokens().revoked());
-        boolean isKnown = next.remove(command.name()) != null;
-        if (!isKnown && command.fileHashes().isEmpty()) {
-            return new Refused(Reason.UNKNOWN_TOKEN, "there is no token '" + command.name() + "'", null);
-        }
-        boolean isInFile = revoked.addAll(command.fileHashes());
-        now.setTokens(new AccessTokens(next, revoked));
-        return new Done(Revision.NONE, isKnown || isInFile, List.of());
-    }
-
-    private static CommandResult revokeAdmin(ReplicatedState now, RevokeAdmin command) {
-        if (now.tokens().revoked().containsAll(command.others())) {
+        boolean mayBeLastAdmin = !command.otherAdmins().isEmpty();
+        if (mayBeLastAdmin && revoked.containsAll(command.otherAdmins())) {
             return new Refused(
                     Reason.TOKEN_REFUSED,
                     "'" + command.name()
                             + "' is the only token that can always create others; create another one first",
                     null);
         }
-        AccessToken known = now.tokens().byName().get(command.name());
-        // the others' requests name it by its hash
-        Stream<String> own = known == null ? Stream.of() : Stream.of(known.hash());
-        return revokeToken(
-                now,
-                new RevokeToken(
-                        command.name(),
-                        Stream.concat(own, command.fileHashes().stream()).toList()));
+        AccessToken known = next.remove(command.name());
+        if (known == null && command.fileHashes().isEmpty()) {
+            return new Refused(Reason.UNKNOWN_TOKEN, "there is no token '" + command.name() + "'", null);
+        }
+        if (known != null && mayBeLastAdmin) {
+            // the commands that revoke the other administrators name this one by its hash
+            revoked.add(known.hash());
+        }
+        boolean isInFile = revoked.addAll(command.fileHashes());
+        now.setTokens(new AccessTokens(next, revoked));
+        return new Done(Revision.NONE, known != null || isInFile, List.of());
     }
 
     /** Encodes the state: the same bytes on every node that applied the same commands. */

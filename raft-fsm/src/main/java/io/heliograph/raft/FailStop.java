@@ -12,6 +12,9 @@ public interface FailStop {
     /** Exit code: the node is empty and cannot join a group. */
     int NOT_BOOTSTRAPPED = 12;
 
+    /** Exit code: the data directory has the format of another version, and is unchanged. */
+    int UNSUPPORTED_FORMAT = 13;
+
     /**
      * Ends the process at once. Returns only in tests.
      *

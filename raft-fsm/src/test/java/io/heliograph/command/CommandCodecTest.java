@@ -44,7 +44,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void when_wire_ids_and_levels_are_compared_then_they_are_the_released_ones() {
+    void when_wire_ids_are_compared_then_they_are_the_released_ones() {
         assertThat(Arrays.stream(Command.Type.values()).map(type -> type + "=" + type.wireId()))
                 .containsExactly(
                         "BARRIER=1",
@@ -57,13 +57,10 @@ class CommandCodecTest {
                         "DELETE_CLUSTER=8",
                         "ATTRIBUTED=9",
                         "SET_ALIAS=10",
-                        "BEGIN_EPOCH=11",
                         "BEGIN_GROUP=12",
-                        "SET_MASTER_OF_GENERATION=13",
                         "RAISE_LEVEL=14",
                         "WATCH_CLUSTER=15",
                         "UNWATCH_CLUSTER=16",
-                        "SET_ELIGIBLE=17",
                         "SET_OBSERVED_MASTER=18",
                         "BLANK_MASTER=19",
                         "SET_KNOWN=20",
@@ -74,37 +71,8 @@ class CommandCodecTest {
                         "OPEN_MASTER=26",
                         "END_MOVE=27",
                         "SET_POLICY=28",
-                        "REVOKE_ADMIN=29",
                         "PAUSE=30",
                         "PREFER=31");
-        assertThat(Commands.examples().values().stream()
-                        .filter(command -> command.level() > FormatLevel.FIRST)
-                        .map(Command::type))
-                .containsExactly(
-                        Command.Type.BEGIN_MOVE,
-                        Command.Type.BLANK_MASTER,
-                        Command.Type.CREATE_TOKEN,
-                        Command.Type.END_MOVE,
-                        Command.Type.OPEN_MASTER,
-                        Command.Type.PAUSE,
-                        Command.Type.PREFER,
-                        Command.Type.RAISE_LEVEL,
-                        Command.Type.RECORD_NOTIFIED,
-                        Command.Type.REVOKE_ADMIN,
-                        Command.Type.REVOKE_TOKEN,
-                        Command.Type.SET_ELIGIBLE,
-                        Command.Type.SET_KNOWN,
-                        Command.Type.SET_MASTER_OF_GENERATION,
-                        Command.Type.SET_OBSERVED_MASTER,
-                        Command.Type.SET_POLICY,
-                        Command.Type.UNWATCH_CLUSTER,
-                        Command.Type.WATCH_CLUSTER);
-    }
-
-    @Test
-    void when_a_command_is_attributed_then_it_has_the_level_of_that_command() {
-        assertThat(new Command.Attributed("alice", new Command.RaiseLevel(2)).level())
-                .isEqualTo(2);
     }
 
     static Stream<String> examples() {

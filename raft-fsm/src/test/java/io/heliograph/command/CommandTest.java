@@ -84,7 +84,7 @@ class CommandTest {
     }
 
     private static SetMaster set(String alias, String prefix, String reason) {
-        return new SetMaster(alias, prefix, Commands.IPV4, null, true, reason, 0);
+        return new SetMaster(alias, prefix, Commands.IPV4, null, true, reason, 0, 0);
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.heliograph.command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
-import io.heliograph.command.Command.BeginEpoch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginMove;
 import io.heliograph.command.Command.BlankMaster;
@@ -19,13 +18,10 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
-import io.heliograph.command.Command.SetEligible;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetMasterOfGeneration;
 import io.heliograph.command.Command.SetObservedMaster;
 import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
@@ -80,19 +76,14 @@ final class Commands {
         examples.put("command-barrier", new Barrier());
         examples.put(
                 "command-set-master",
-                new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L));
+                new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0));
         examples.put(
                 "command-set-master-expected",
-                new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1));
-        examples.put(
-                "command-set-master-of-generation",
-                new SetMasterOfGeneration(
-                        new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L), 7));
+                new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1, 7));
         examples.put("command-raise-level", new RaiseLevel(2));
         List<HostPort> servers = List.of(IPV4.address(), IPV6.address());
         examples.put("command-watch-cluster", new WatchCluster("orders", Watch.Kind.POSTGRESQL, servers));
         examples.put("command-unwatch-cluster", new UnwatchCluster("orders"));
-        examples.put("command-set-eligible", new SetEligible("orders", 1_099_511_627_778L, servers));
         examples.put(
                 "command-set-known",
                 new SetKnown(
@@ -102,9 +93,8 @@ final class Commands {
         examples.put(
                 "command-set-observed-master",
                 new SetObservedMaster(
-                        new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L),
-                        1_099_511_627_778L,
-                        List.of(IPV6.address())));
+                        new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L, 0),
+                        1_099_511_627_778L));
         examples.put("command-blank-master", new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
         examples.put(
                 "command-submit-masters",
@@ -115,19 +105,18 @@ final class Commands {
         examples.put("command-delete-entry", new DeleteEntry("feature/x"));
         examples.put("command-delete-cluster", new DeleteCluster("größe"));
         examples.put("command-raise-epoch", new RaiseEpoch(258));
-        examples.put("command-begin-epoch", new BeginEpoch(259));
         examples.put("command-begin-group", new BeginGroup(260, 0x0123456789abcdefL));
         examples.put("command-set-alias", new SetAlias("orders", "größe", "mysql/master", 1_700_000_000_000L));
         examples.put("command-create-token", new CreateToken(TOKEN));
-        examples.put("command-revoke-token", new RevokeToken("hook-orders", List.of("sha256$c2FsdA$aGFzaA")));
         examples.put(
-                "command-revoke-admin",
-                new RevokeAdmin("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
+                "command-revoke-token",
+                new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
         examples.put("command-record-notified", new RecordNotified(1_099_511_627_778L));
         examples.put("command-begin-move", new BeginMove("orders", 1_099_511_627_778L, MOVE, 1_700_000_000_000L));
         examples.put(
                 "command-open-master",
-                new OpenMaster(7, new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L)));
+                new OpenMaster(
+                        7, new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0)));
         examples.put("command-end-move", new EndMove("orders", 7, List.of(IPV6.address())));
         examples.put(
                 "command-set-policy",
@@ -223,8 +212,6 @@ final class Commands {
                         .as(WatchCluster::new),
                 UnwatchCluster.class,
                 names().map(UnwatchCluster::new),
-                SetEligible.class,
-                Combinators.combine(names(), Arbitraries.longs(), servers).as(SetEligible::new),
                 SetKnown.class,
                 Combinators.combine(names(), Arbitraries.longs(), addresses(), Arbitraries.integers())
                         .as((alias, revision, server, timeline) -> new SetKnown(
@@ -233,7 +220,7 @@ final class Commands {
                 Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs())
                         .as(BlankMaster::new),
                 SetObservedMaster.class,
-                Combinators.combine(setMasters(), Arbitraries.longs(), servers).as(SetObservedMaster::new));
+                Combinators.combine(setMasters(), Arbitraries.longs()).as(SetObservedMaster::new));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofTokens() {
@@ -244,9 +231,7 @@ final class Commands {
                         .as((text, clusters, time) ->
                                 new CreateToken(new AccessToken(text, text, clusters, text, text, time, time))),
                 RevokeToken.class,
-                Combinators.combine(text().ofMaxLength(20), texts).as(RevokeToken::new),
-                RevokeAdmin.class,
-                Combinators.combine(text().ofMaxLength(20), texts, texts).as(RevokeAdmin::new),
+                Combinators.combine(text().ofMaxLength(20), texts, texts).as(RevokeToken::new),
                 RecordNotified.class,
                 Arbitraries.longs().map(RecordNotified::new));
     }
@@ -256,8 +241,6 @@ final class Commands {
         return Map.of(
                 RaiseEpoch.class,
                 epochs.map(RaiseEpoch::new),
-                BeginEpoch.class,
-                epochs.map(BeginEpoch::new),
                 RaiseLevel.class,
                 Arbitraries.integers().map(RaiseLevel::new),
                 BeginGroup.class,
@@ -274,9 +257,6 @@ final class Commands {
                         .as(SetAlias::new),
                 SetMaster.class,
                 setMasters(),
-                SetMasterOfGeneration.class,
-                Combinators.combine(setMasters(), Arbitraries.longs().greaterOrEqual(1))
-                        .as(SetMasterOfGeneration::new),
                 SubmitMasters.class,
                 Combinators.combine(
                                 prefixes(),
@@ -305,7 +285,8 @@ final class Commands {
                         addresses().injectNull(0.5),
                         Arbitraries.of(true, false),
                         text().ofMaxLength(60),
-                        Arbitraries.longs())
+                        Arbitraries.longs(),
+                        Arbitraries.longs().greaterOrEqual(0))
                 .as(SetMaster::new);
     }
 

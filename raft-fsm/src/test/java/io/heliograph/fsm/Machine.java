@@ -70,8 +70,12 @@ final class Machine implements StateListener {
     }
 
     static SetMaster setMaster(String alias, String master, String expected, boolean register) {
+        return setMaster(alias, master, expected, register, 0);
+    }
+
+    static SetMaster setMaster(String alias, String master, String expected, boolean register, long generation) {
         HostPort expectedMaster = expected == null ? null : HostPort.parse(expected);
-        return new SetMaster(alias, PREFIX, master(master), expectedMaster, register, "because", 1234);
+        return new SetMaster(alias, PREFIX, master(master), expectedMaster, register, "because", 1234, generation);
     }
 
     static SetMaster failover(String alias, String master) {

@@ -16,11 +16,9 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Move;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Watch;
-import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -28,46 +26,47 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotCodecTest {
 
     private static final long GROUP = 0x0123456789abcdefL;
 
-    private final SnapshotCodec codec = new SnapshotCodec(Machine.CLUSTER);
+    private final SnapshotCodec codec = new SnapshotCodec(Machine.CLUSTER, FormatLevel.FIRST);
 
-    /** State of the golden file for version 1. Never change it. */
-    private static Machine exampleOfVersion1() {
+    /** State of the golden file, with every field in use. Never change it; add another one for a new format level. */
+    private static Machine example() {
         Machine m = new Machine();
+        m.done(new Command.BeginGroup(1, GROUP));
         m.register("orders", "db1:3306");
         m.register("größe", "[2001:db8::1]:3307");
-        m.done(failover("orders", "db2:3306"));
+        m.done(new Command.Attributed("alice, token", failover("orders", "db2:3306")));
+        m.done(Machine.setMaster("orders", "db5:3306", null, false, 7));
         m.done(put("feature/x", "on"));
         m.done(submit(aliased("größe", "[2001:db8::1]:3307", "")));
         m.done(Machine.forget("größe"));
-        return m;
-    }
-
-    /** State of the golden file for the current version. Never change it; add another one. */
-    private static Machine example() {
-        Machine m = exampleOfVersion9();
-        m.done(new Command.RaiseLevel(7));
-        HostPort server = HostPort.parse("db6:3306");
-        m.done(new Command.Prefer("orders", List.of(server), true));
-        m.done(new Command.Pause("orders", server, 99, 9));
-        m.done(new Command.Pause("orders", null, 98, 9));
+        m.register("billing", "db3:3306");
+        m.register("users", "db4:3306");
+        m.done(new Command.DeleteCluster("billing"));
+        m.done(new Command.CreateToken(
+                new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
+        m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk"), List.of()));
+        m.done(new Command.RecordNotified(7));
         m.done(new Command.Pause("", null, 97, 9));
+        beginFailover(m);
         return m;
     }
 
-    /** State of the golden file for version 9. Never change it. */
-    private static Machine exampleOfVersion9() {
-        Machine m = exampleOfVersion8();
-        m.done(new Command.RaiseLevel(5));
+    private static void beginFailover(Machine m) {
         HostPort from = HostPort.parse("db5:3306");
-        SemiSync semiSync = new SemiSync(List.of(HostPort.parse("db6:3306")), 1, 10_000);
+        HostPort replica = HostPort.parse("db6:3306");
+        m.done(new Command.WatchCluster("orders", Watch.Kind.MYSQL, List.of(from, replica)));
+        m.done(new Command.SetKnown(
+                "orders", revision(m), List.of(new KnownServer(replica, "1700000000", 12, 0, "0-1:1-9"))));
+        SemiSync semiSync = new SemiSync(List.of(replica), 1, 10_000);
         m.done(new Command.SetPolicy("orders", new FailoverPolicy(semiSync, List.of(from), 3)));
+        m.done(new Command.Prefer("orders", List.of(replica), true));
+        m.done(new Command.Pause("orders", replica, 99, 9));
+        m.done(new Command.Pause("orders", null, 98, 9));
         Move move = new Move(
                 0,
                 Move.Kind.AUTOMATIC,
@@ -82,7 +81,6 @@ class SnapshotCodecTest {
                 "db5 is off",
                 "");
         m.done(new Command.BeginMove("orders", revision(m), move, 8));
-        return m;
     }
 
     private static long revision(Machine m) {
@@ -95,60 +93,6 @@ class SnapshotCodecTest {
                 .value();
     }
 
-    /** State of the golden file for version 8. Never change it. */
-    private static Machine exampleOfVersion8() {
-        Machine m = exampleOfVersion7();
-        m.done(new Command.RaiseLevel(4));
-        m.done(new Command.CreateToken(
-                new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
-        m.done(new Command.RecordNotified(7));
-        m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk")));
-        return m;
-    }
-
-    /** State of the golden file for version 7. Never change it. */
-    private static Machine exampleOfVersion7() {
-        Machine m = exampleOfVersion6();
-        m.done(new Command.RaiseLevel(3));
-        KnownServer known = new KnownServer(HostPort.parse("db5:3306"), "1700000000", 12, 0, "0-1:1-9");
-        m.done(new Command.SetKnown("orders", revision(m), List.of(known)));
-        return m;
-    }
-
-    /** State of the golden file for version 6. Never change it. */
-    private static Machine exampleOfVersion6() {
-        Machine m = exampleOfVersion5();
-        m.done(new Command.RaiseLevel(2));
-        m.done(new Command.SetMasterOfGeneration(failover("orders", "db5:3306"), 7));
-        List<HostPort> servers = List.of(HostPort.parse("db5:3306"), HostPort.parse("db6:3306"));
-        m.done(new Command.WatchCluster("orders", Watch.Kind.MYSQL, servers));
-        m.done(new Command.SetEligible("orders", revision(m), servers.subList(1, 2)));
-        return m;
-    }
-
-    /** State of the golden file for version 5. Never change it. */
-    private static Machine exampleOfVersion5() {
-        Machine m = exampleOfVersion4();
-        m.done(new Command.BeginGroup(1, GROUP));
-        return m;
-    }
-
-    /** State of the golden files for versions 3 and 4. Never change it. */
-    private static Machine exampleOfVersion4() {
-        Machine m = exampleOfVersion2();
-        m.done(new Command.Attributed("alice, token", failover("orders", "db4:3306")));
-        return m;
-    }
-
-    /** State of the golden file for version 2. Never change it. */
-    private static Machine exampleOfVersion2() {
-        Machine m = exampleOfVersion1();
-        m.register("billing", "db3:3306");
-        m.done(new Command.DeleteEntry("feature/x"));
-        m.done(new Command.DeleteCluster("billing"));
-        return m;
-    }
-
     private static byte[] exampleBytes() {
         return example().machine.snapshot();
     }
@@ -156,90 +100,26 @@ class SnapshotCodecTest {
     @Test
     void when_a_state_is_encoded_then_it_has_the_golden_bytes() {
         assertThat(HexFormat.of().formatHex(exampleBytes()))
-                .isEqualTo(HexFormat.of().formatHex(Golden.bytes("snapshot-v11")));
-    }
-
-    /** Members of the first release read it. */
-    @Test
-    void when_the_group_has_the_first_format_level_then_snapshots_have_version_5() {
-        assertThat(HexFormat.of().formatHex(exampleOfVersion5().machine.snapshot()))
-                .isEqualTo(HexFormat.of().formatHex(Golden.bytes("snapshot-v5")));
+                .isEqualTo(HexFormat.of().formatHex(Golden.bytes("snapshot-level-1")));
     }
 
     @Test
     void when_golden_bytes_are_decoded_then_the_state_is_unchanged() {
-        ReplicatedState read = codec.decode(Golden.bytes("snapshot-v11"));
-        assertSame(read, example(), 29);
+        ReplicatedState read = codec.decode(Golden.bytes("snapshot-level-1"));
+        ReplicatedState expected = example().machine.state();
+        assertThat(read.epoch()).isEqualTo(1);
+        assertThat(read.lastIndex()).isEqualTo(22);
+        assertThat(read.desired().all())
+                .containsExactlyElementsOf(expected.desired().all());
+        assertThat(read.clusters().all())
+                .containsExactlyElementsOf(expected.clusters().all());
+        assertThat(read.failovers().all()).isEqualTo(expected.failovers().all()).hasSize(2);
         assertThat(read.pausedUntil()).isEqualTo(97);
         assertThat(read.clusters().get("orders").orElseThrow().isClosing()).isTrue();
         assertThat(read.notified()).isEqualTo(7);
         assertThat(read.group()).isEqualTo(GROUP);
-        assertThat(read.level()).isEqualTo(7);
-        assertThat(read.tokens()).isEqualTo(example().machine.state().tokens());
-    }
-
-    @Test
-    void when_a_snapshot_of_version_9_is_decoded_then_nobody_wishes_anything() {
-        assertSame(codec.decode(Golden.bytes("snapshot-v9")), exampleOfVersion9(), 24);
-    }
-
-    @Test
-    void when_a_snapshot_of_version_8_is_decoded_then_no_master_moves() {
-        assertSame(codec.decode(Golden.bytes("snapshot-v8")), exampleOfVersion8(), 21);
-    }
-
-    @Test
-    void when_a_snapshot_of_version_7_is_decoded_then_there_are_no_tokens() {
-        ReplicatedState read = codec.decode(Golden.bytes("snapshot-v7"));
-        assertSame(read, exampleOfVersion7(), 17);
-        assertThat(read.tokens()).isEqualTo(AccessTokens.NONE);
-    }
-
-    @Test
-    void when_a_snapshot_of_version_6_is_decoded_then_nothing_is_known_of_the_servers() {
-        assertSame(codec.decode(Golden.bytes("snapshot-v6")), exampleOfVersion6(), 15);
-    }
-
-    @Test
-    void when_a_snapshot_of_version_5_is_decoded_then_the_group_has_the_first_format_level() {
-        ReplicatedState read = codec.decode(Golden.bytes("snapshot-v5"));
-        assertSame(read, exampleOfVersion5(), 11);
-        assertThat(read.group()).isEqualTo(GROUP);
         assertThat(read.level()).isEqualTo(FormatLevel.FIRST);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"snapshot-v3", "snapshot-v4"})
-    void when_a_snapshot_of_version_3_or_4_is_decoded_then_the_group_has_no_number(String name) {
-        ReplicatedState read = codec.decode(Golden.bytes(name));
-        assertSame(read, exampleOfVersion4(), 10);
-        assertThat(read.group()).isZero();
-        assertThat(read.failovers().all()).extracting(Failover::by).containsExactly("", "alice, token");
-        assertThat(read.isRestored()).isFalse();
-    }
-
-    @Test
-    void when_a_snapshot_of_version_2_is_decoded_then_failovers_have_no_caller() {
-        assertSame(codec.decode(Golden.bytes("snapshot-v2")), exampleOfVersion2(), 9);
-    }
-
-    @Test
-    void when_a_snapshot_of_version_1_is_decoded_then_only_times_are_missing() {
-        assertSame(codec.decode(Golden.bytes("snapshot-v1")), exampleOfVersion1(), 6);
-    }
-
-    private static void assertSame(ReplicatedState read, Machine machine, long lastIndex) {
-        ReplicatedState expected = machine.machine.state();
-        assertThat(read.epoch()).isEqualTo(1);
-        assertThat(read.lastIndex()).isEqualTo(lastIndex);
-        assertThat(read.desired().all())
-                .usingElementComparator(Comparator.comparing(WriteSet::revision)
-                        .thenComparing(WriteSet::action)
-                        .thenComparing(set -> set.entries().toString()))
-                .containsExactlyElementsOf(expected.desired().all());
-        assertThat(read.clusters().all())
-                .containsExactlyElementsOf(expected.clusters().all());
-        assertThat(read.failovers().all()).isEqualTo(expected.failovers().all()).isNotEmpty();
+        assertThat(read.tokens()).isEqualTo(expected.tokens());
     }
 
     @Test
@@ -298,7 +178,7 @@ class SnapshotCodecTest {
 
     @Test
     void when_a_snapshot_belongs_to_another_cluster_then_the_error_names_both() {
-        assertThatThrownBy(() -> new SnapshotCodec("other").decode(exampleBytes()))
+        assertThatThrownBy(() -> new SnapshotCodec("other", FormatLevel.FIRST).decode(exampleBytes()))
                 .isInstanceOf(SnapshotException.class)
                 .hasMessage("the snapshot belongs to cluster 'test', not 'other'");
     }
@@ -309,7 +189,7 @@ class SnapshotCodecTest {
         ByteBuffer.wrap(bytes).putInt(4, 99);
         assertThatThrownBy(() -> codec.decode(bytes))
                 .isInstanceOf(SnapshotException.class)
-                .hasMessageContaining("unknown snapshot format 99")
+                .hasMessageContaining("format level 99")
                 .hasMessageContaining("run a newer version");
     }
 

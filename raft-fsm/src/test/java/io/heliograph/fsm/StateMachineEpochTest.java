@@ -3,7 +3,6 @@ package io.heliograph.fsm;
 import static io.heliograph.fsm.Machine.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Command.BeginEpoch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.fsm.CommandResult.Done;
@@ -41,13 +40,13 @@ class StateMachineEpochTest {
         m.register("orders", "db1:3306");
         m.events.clear();
 
-        assertThat(m.done(new BeginEpoch(7))).isEqualTo(new Done(Revision.of(7, 2), true, List.of()));
+        assertThat(m.done(new BeginGroup(7, 9))).isEqualTo(new Done(Revision.of(7, 2), true, List.of()));
 
         assertThat(m.events).isEmpty();
         assertThat(m.revisionOf("mysql/master/orders")).isEqualTo(Revision.of(1, 1));
         m.done(put("feature", "on"));
         assertThat(m.revisionOf("feature")).isEqualTo(Revision.of(7, 3));
-        assertThat(m.done(new BeginEpoch(7)).changed()).isFalse();
+        assertThat(m.done(new BeginGroup(7, 9)).changed()).isFalse();
         assertThat(m.machine.state().epoch()).isEqualTo(7);
     }
 
@@ -65,7 +64,7 @@ class StateMachineEpochTest {
         assertThat(follower.machine.state().isRestored()).as("on every node").isTrue();
         next.applyAt(2, put("feature", "on"));
         assertThat(next.machine.state().isRestored()).isTrue();
-        next.done(new BeginEpoch(3));
+        next.done(new BeginGroup(3, 9));
         assertThat(next.machine.state().isRestored()).isFalse();
         follower.applyAt(2, new RaiseEpoch(9));
         assertThat(follower.machine.state().isRestored()).isFalse();

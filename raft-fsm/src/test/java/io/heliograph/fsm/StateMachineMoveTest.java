@@ -118,7 +118,7 @@ class StateMachineMoveTest {
                         new Command.DeleteCluster("orders"))
                 .forEach(command -> assertThat(m.refused(command).reason()).isEqualTo(Reason.UNEXPECTED_MASTER));
         assertThat(((CommandResult.Refused) begin(false)).reason()).isEqualTo(Reason.UNEXPECTED_MASTER);
-        assertThat(m.done(new Command.SetObservedMaster(Machine.failover("orders", "db2:3306"), revision, List.of()))
+        assertThat(m.done(new Command.SetObservedMaster(Machine.failover("orders", "db2:3306"), revision))
                         .changed())
                 .isFalse();
         assertThat(m.done(new Command.BlankMaster("orders", revision, 1)).changed())

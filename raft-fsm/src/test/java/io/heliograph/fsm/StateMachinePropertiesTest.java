@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Barrier;
-import io.heliograph.command.Command.BeginEpoch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
@@ -65,7 +64,8 @@ class StateMachinePropertiesTest {
                         Arbitraries.of(true, true, false),
                         Arbitraries.of("", "dead"),
                         Arbitraries.longs())
-                .as(SetMaster::new);
+                .as((alias, prefix, master, expected, register, reason, time) ->
+                        new SetMaster(alias, prefix, master, expected, register, reason, time, 0));
     }
 
     private static Arbitrary<Command> submits() {
@@ -99,8 +99,7 @@ class StateMachinePropertiesTest {
     private static Arbitrary<Command> epochs() {
         return Arbitraries.longs()
                 .between(1, 4)
-                .flatMap(epoch ->
-                        Arbitraries.of(new RaiseEpoch(epoch), new BeginEpoch(epoch), new BeginGroup(epoch, epoch)));
+                .flatMap(epoch -> Arbitraries.of(new RaiseEpoch(epoch), new BeginGroup(epoch, epoch)));
     }
 
     private static Arbitrary<Command> barriers() {

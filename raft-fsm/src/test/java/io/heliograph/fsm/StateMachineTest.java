@@ -13,9 +13,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.Barrier;
-import io.heliograph.command.Command.SetMasterOfGeneration;
+import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.UndecodableCommandException;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -223,15 +222,15 @@ class StateMachineTest {
                 .isEqualTo(HostPort.parse("db2:3306"));
     }
 
-    private static SetMasterOfGeneration numbered(String master, long generation) {
-        return new SetMasterOfGeneration(failover("orders", master), generation);
+    private static SetMaster numbered(String master, long generation) {
+        return setMaster("orders", master, null, false, generation);
     }
 
     @Test
     void when_a_failover_has_an_older_generation_then_it_is_rejected_and_names_the_master() {
         m.register("orders", "db1:3306");
         m.done(numbered("db2:3306", 7));
-        for (SetMasterOfGeneration late : List.of(numbered("db1:3306", 6), numbered("db1:3306", 7))) {
+        for (SetMaster late : List.of(numbered("db1:3306", 6), numbered("db1:3306", 7))) {
             Refused refused = m.refused(late);
             assertThat(refused.reason()).isEqualTo(Reason.OLD_GENERATION);
             assertThat(refused.actual()).isEqualTo(HostPort.parse("db2:3306"));
@@ -243,7 +242,7 @@ class StateMachineTest {
     @Test
     void when_a_failover_with_a_generation_is_repeated_then_nothing_changes() {
         m.register("orders", "db1:3306");
-        SetMasterOfGeneration first = new SetMasterOfGeneration(setMaster("orders", "db2:3306", "db1:3306", false), 7);
+        SetMaster first = setMaster("orders", "db2:3306", "db1:3306", false, 7);
         Revision revision = m.done(first).revision();
         Done again = m.done(first);
         assertThat(again.changed()).isFalse();
@@ -264,8 +263,7 @@ class StateMachineTest {
     void when_a_person_has_published_the_same_master_then_the_call_of_the_tool_still_counts() {
         m.register("orders", "db1:3306");
         m.done(failover("orders", "db2:3306"));
-        assertThat(m.done(new SetMasterOfGeneration(setMaster("orders", "db2:3306", "db1:3306", false), 8))
-                        .changed())
+        assertThat(m.done(setMaster("orders", "db2:3306", "db1:3306", false, 8)).changed())
                 .isFalse();
         assertThat(m.refused(numbered("db3:3306", 7)).reason()).isEqualTo(Reason.OLD_GENERATION);
     }
@@ -275,16 +273,6 @@ class StateMachineTest {
         m.register("orders", "db1:3306");
         assertThat(m.done(numbered("db1:3306", 7)).changed()).isFalse();
         assertThat(m.refused(numbered("db2:3306", 6)).reason()).isEqualTo(Reason.OLD_GENERATION);
-    }
-
-    @Test
-    void when_the_format_level_is_raised_then_it_never_falls() {
-        m.done(new Command.RaiseLevel(2));
-        assertThat(m.done(new Command.RaiseLevel(1)).changed()).isFalse();
-        assertThat(m.machine.state().level()).isEqualTo(2);
-        assertThatThrownBy(() -> m.apply(new Command.RaiseLevel(FormatLevel.supported() + 1)))
-                .isInstanceOf(UndecodableCommandException.class)
-                .hasMessageContaining("run a newer version");
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command.CreateToken;
-import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.fsm.CommandResult.Reason;
 import java.util.List;
@@ -30,9 +29,10 @@ class StateMachineTokensTest {
         assertThat(m.refused(create("hook", "b", 3, 0)).reason()).isEqualTo(Reason.TOKEN_REFUSED);
         assertThat(tokens().byName().get("hook").createdAt()).isEqualTo(1);
 
-        m.done(new RevokeToken("hook", List.of()));
+        m.done(new RevokeToken("hook", List.of(), List.of()));
         assertThat(tokens().byName()).isEmpty();
-        assertThat(m.refused(new RevokeToken("hook", List.of())).reason()).isEqualTo(Reason.UNKNOWN_TOKEN);
+        assertThat(m.refused(new RevokeToken("hook", List.of(), List.of())).reason())
+                .isEqualTo(Reason.UNKNOWN_TOKEN);
         assertThat(m.done(create("hook", "b", 4, 0)).changed()).isTrue();
     }
 
@@ -57,8 +57,10 @@ class StateMachineTokensTest {
 
     @Test
     void when_a_token_of_a_file_is_revoked_then_its_hash_is_remembered() {
-        assertThat(m.done(new RevokeToken("admin", List.of("a"))).changed()).isTrue();
-        assertThat(m.done(new RevokeToken("admin", List.of("a"))).changed()).isFalse();
+        assertThat(m.done(new RevokeToken("admin", List.of("a"), List.of())).changed())
+                .isTrue();
+        assertThat(m.done(new RevokeToken("admin", List.of("a"), List.of())).changed())
+                .isFalse();
         assertThat(tokens().revoked()).containsExactly("a");
     }
 
@@ -67,13 +69,13 @@ class StateMachineTokensTest {
     void when_two_administrators_revoke_each_other_then_one_of_them_stays() {
         m.done(create("alice", "a", 1, 0));
         m.done(create("bob", "b", 1, 0));
-        m.done(new RevokeAdmin("admin", List.of("file"), List.of("a", "b")));
+        m.done(new RevokeToken("admin", List.of("file"), List.of("a", "b")));
 
-        m.done(new RevokeAdmin("alice", List.of(), List.of("b")));
-        assertThat(m.refused(new RevokeAdmin("bob", List.of(), List.of("a"))).message())
+        m.done(new RevokeToken("alice", List.of(), List.of("b")));
+        assertThat(m.refused(new RevokeToken("bob", List.of(), List.of("a"))).message())
                 .contains("the only token");
         assertThat(tokens().byName()).containsOnlyKeys("bob");
-        assertThat(m.refused(new RevokeAdmin("bob", List.of(), List.of("file"))).reason())
+        assertThat(m.refused(new RevokeToken("bob", List.of(), List.of("file"))).reason())
                 .isEqualTo(Reason.TOKEN_REFUSED);
     }
 }

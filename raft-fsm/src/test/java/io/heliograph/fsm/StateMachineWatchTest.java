@@ -9,6 +9,7 @@ import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.kv.Entry;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,16 @@ class StateMachineWatchTest {
     void watch() {
         m.register("orders", "db1:3306");
         m.done(new Command.WatchCluster("orders", Watch.Kind.MYSQL, List.of(DB3, DB1, DB2, DB1)));
-        m.done(new Command.SetEligible("orders", revision(), List.of(DB3, DB2)));
+        m.done(known(DB3, DB2));
+    }
+
+    private Command known(HostPort... servers) {
+        return new Command.SetKnown(
+                "orders",
+                revision(),
+                Stream.of(servers)
+                        .map(server -> new KnownServer(server, "1", 1, 0, ""))
+                        .toList());
     }
 
     private RegisteredCluster cluster() {
@@ -37,7 +47,7 @@ class StateMachineWatchTest {
     }
 
     private Command observed(String master, long revision) {
-        return new Command.SetObservedMaster(Machine.failover("orders", master), revision, List.of(DB3));
+        return new Command.SetObservedMaster(Machine.failover("orders", master), revision);
     }
 
     @Test
@@ -56,14 +66,15 @@ class StateMachineWatchTest {
     }
 
     @Test
-    void when_a_master_is_observed_then_it_is_published_once_and_with_its_replicas() {
+    void when_a_master_is_observed_then_it_is_published_once_and_no_server_is_eligible_yet() {
         long before = revision();
-        assertThat(cluster().watch()).contains(new Watch(Watch.Kind.MYSQL, List.of(DB1, DB2, DB3), List.of(DB2, DB3)));
+        assertThat(cluster().watch().orElseThrow().servers()).containsExactly(DB1, DB2, DB3);
+        assertThat(cluster().watch().orElseThrow().eligible()).containsExactly(DB2, DB3);
 
         assertThat(m.done(observed("db2:3306", before)).changed()).isTrue();
 
         assertThat(cluster().master().address()).isEqualTo(DB2);
-        assertThat(cluster().watch().orElseThrow().eligible()).containsExactly(DB3);
+        assertThat(cluster().watch().orElseThrow().eligible()).isEmpty();
         assertThat(m.done(observed("db1:3306", before)).changed())
                 .as("decided before the last change")
                 .isFalse();
@@ -174,9 +185,7 @@ class StateMachineWatchTest {
         m.done(new Command.UnwatchCluster("orders"));
         assertThat(cluster().watch()).isEmpty();
         assertThat(m.done(observed("db2:3306", revision())).changed()).isFalse();
-        assertThat(m.done(new Command.SetEligible("orders", revision(), List.of(DB2)))
-                        .changed())
-                .isFalse();
+        assertThat(m.done(known(DB2)).changed()).isFalse();
         assertThat(m.refused(new Command.UnwatchCluster("nosuch")).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
     }
 }

@@ -28,8 +28,12 @@ public final class FormatUpgrade {
     private final Supplier<ReplicatedState> state;
     private final GroupQuery<String, Integer> query;
     private final WriteService writes;
+    private final int highestLevel;
 
-    public FormatUpgrade(ReplicatedLog log, Supplier<ReplicatedState> state, WriteService writes) {
+    /**
+     * @param highestLevel the highest level that this node can read
+     */
+    public FormatUpgrade(ReplicatedLog log, Supplier<ReplicatedState> state, WriteService writes, int highestLevel) {
         this.log = log;
         this.state = state;
         this.query = new GroupQuery<>(
@@ -37,13 +41,15 @@ public final class FormatUpgrade {
                 "format-level",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(FormatLevel.supported()));
+                question -> CompletableFuture.completedFuture(highestLevel));
         this.writes = writes;
+        this.highestLevel = highestLevel;
     }
 
+    /** Raises the level if this node leads and all members support a higher one. Blocks while it asks them. */
     public void check() {
         int now = state.get().level();
-        if (now < FormatLevel.supported() && log.status().isLeader()) {
+        if (now < highestLevel && log.status().isLeader()) {
             Map<GroupMember, Optional<Integer>> levels =
                     query.askAll("", TIMEOUT).join();
             int common = levels.values().stream()

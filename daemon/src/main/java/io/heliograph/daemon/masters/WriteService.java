@@ -19,13 +19,10 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RevokeAdmin;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
-import io.heliograph.command.Command.SetEligible;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetMasterOfGeneration;
 import io.heliograph.command.Command.SetObservedMaster;
 import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
@@ -94,8 +91,6 @@ public final class WriteService {
     static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration PAUSE = Duration.ofMillis(50);
-    /** A new group gets the newest format within this time. */
-    private static final Duration NEWEST_FORMAT = Duration.ofSeconds(2);
 
     private static final int MAX_NAMED_HOSTS = 5;
     private static final int MAX_KNOWN_HOSTS = 10_000;
@@ -108,6 +103,7 @@ public final class WriteService {
     private final InstantSource clock;
     private final String prefix;
     private final Duration timeout;
+    private final FormatLevel.Support formats;
     /** By host: a master can become the master again later. */
     private final Map<String, ResolvedAddresses> resolvedBefore = new ConcurrentHashMap<>();
 
@@ -119,6 +115,7 @@ public final class WriteService {
      * @param storesHighestEpoch reads the highest epoch in the stores of the group, 0 for none
      * @param prefix key prefix of masters
      * @param timeout time to commit one command
+     * @param formats gives the level of each command; a command above the level of the group is rejected
      */
     public WriteService(
             ReplicatedLog log,
@@ -127,7 +124,8 @@ public final class WriteService {
             AddressResolver resolver,
             InstantSource clock,
             String prefix,
-            Duration timeout) {
+            Duration timeout,
+            FormatLevel.Support formats) {
         this.log = log;
         this.state = state;
         this.storesHighestEpoch = storesHighestEpoch;
@@ -135,13 +133,14 @@ public final class WriteService {
         this.clock = clock;
         this.prefix = prefix;
         this.timeout = timeout;
+        this.formats = formats;
     }
 
     /**
      * Sets the master of a cluster, and registers the cluster if its alias is new.
      *
      * @param unresolvedOk whether to register a cluster whose master has no known IP address
-     * @param generation see {@link SetMasterOfGeneration}; 0 for none
+     * @param generation see {@link SetMaster#generation}; 0 for none
      * @param by the caller, for the failover history; may be empty
      * @throws IllegalArgumentException if alias or master cannot be stored
      */
@@ -167,7 +166,7 @@ public final class WriteService {
      *
      * @param register whether to register the cluster if its alias is new; {@code expected} does not matter then
      * @param expected the current master; the write is rejected if it is another one. Null accepts any
-     * @param generation see {@link SetMasterOfGeneration}; 0 for none
+     * @param generation see {@link SetMaster#generation}; 0 for none
      * @param by the caller, for the failover history; may be empty
      * @throws IllegalArgumentException if alias, master or reason cannot be stored
      */
@@ -264,9 +263,8 @@ public final class WriteService {
         if (rejection.isPresent()) {
             return rejection.get();
         }
-        SetMaster unnumbered =
-                new SetMaster(alias, prefix, addresses.master(master), current, register, reason, clock.millis());
-        Command command = generation == 0 ? unnumbered : new SetMasterOfGeneration(unnumbered, generation);
+        SetMaster command = new SetMaster(
+                alias, prefix, addresses.master(master), current, register, reason, clock.millis(), generation);
         WriteOutcome outcome = append(by.isEmpty() ? command : new Attributed(by, command));
         boolean isSame = outcome instanceof WriteOutcome.Committed done && !done.changed();
         return isSame
@@ -504,15 +502,9 @@ public final class WriteService {
         return append(new CreateToken(token));
     }
 
-    /** As {@link RevokeAdmin}; as {@link RevokeToken} until all members can read that. */
-    public WriteOutcome revokeAdmin(String name, List<String> fileHashes, List<String> others) {
-        RevokeAdmin command = new RevokeAdmin(name, fileHashes, others);
-        return append(state.get().level() >= command.level() ? command : new RevokeToken(name, fileHashes));
-    }
-
     /** As {@link RevokeToken}. */
-    public WriteOutcome revokeToken(String name, List<String> fileHashes) {
-        return append(new RevokeToken(name, fileHashes));
+    public WriteOutcome revokeToken(String name, List<String> fileHashes, List<String> otherAdmins) {
+        return append(new RevokeToken(name, fileHashes, otherAdmins));
     }
 
     /** As {@link RecordNotified}. */
@@ -530,19 +522,9 @@ public final class WriteService {
         return append(new UnwatchCluster(alias));
     }
 
-    /** As {@link SetKnown}; as {@link SetEligible} until all members can read that. */
-    public WriteOutcome setKnown(String alias, long revision, HostPort master, List<KnownServer> known) {
-        SetKnown command = new SetKnown(alias, revision, known);
-        return append(
-                state.get().level() >= command.level()
-                        ? command
-                        : new SetEligible(
-                                alias,
-                                revision,
-                                known.stream()
-                                        .map(KnownServer::server)
-                                        .filter(server -> !server.equals(master))
-                                        .toList()));
+    /** As {@link SetKnown}. */
+    public WriteOutcome setKnown(String alias, long revision, List<KnownServer> known) {
+        return append(new SetKnown(alias, revision, known));
     }
 
     /** As {@link BlankMaster}. */
@@ -553,8 +535,9 @@ public final class WriteService {
     /** As {@link SetObservedMaster}. */
     public WriteOutcome publishObserved(String alias, HostPort master, long revision, String reason) {
         Addresses addresses = resolve(List.of(master.host()));
-        SetMaster command = new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis());
-        return addresses.warn(append(new SetObservedMaster(command, revision, List.of())));
+        SetMaster command =
+                new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
+        return addresses.warn(append(new SetObservedMaster(command, revision)));
     }
 
     /**
@@ -592,7 +575,8 @@ public final class WriteService {
     /** As {@link OpenMaster}. */
     public WriteOutcome openMaster(String alias, long move, HostPort master, String reason) {
         Addresses addresses = resolve(List.of(master.host()));
-        SetMaster command = new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis());
+        SetMaster command =
+                new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
         return addresses.warn(append(new OpenMaster(move, command)));
     }
 
@@ -615,25 +599,19 @@ public final class WriteService {
         return beginGroup().or(() -> checkLevel(command)).orElseGet(() -> appendNow(command));
     }
 
-    /** Rejects a command that a member could not read: it would stop that member for good. */
+    /** Rejects a command that a member could not read: that member would stop. */
     private Optional<WriteOutcome> checkLevel(Command command) {
-        if (command.level() > state.get().level() && state.get().level() == FormatLevel.FIRST) {
-            isSoon(() -> command.level() <= state.get().level(), NEWEST_FORMAT);
-        }
-        if (command.level() <= state.get().level()) {
+        int needed = formats.levelOf(command);
+        if (needed <= state.get().level()) {
             return Optional.empty();
         }
         Optional<WriteOutcome> failure = catchUp();
-        if (failure.isPresent() || command.level() <= state.get().level()) {
+        if (failure.isPresent() || needed <= state.get().level()) {
             return failure;
         }
-        boolean hasGeneration = command instanceof SetMasterOfGeneration
-                || (command instanceof Attributed attributed && attributed.command() instanceof SetMasterOfGeneration);
         return Optional.of(
-                new WriteOutcome.Unavailable("this needs format level " + command.level() + ", and the group has level "
-                        + state.get().level()
-                        + " until all members run a version that knows it (heliograph status)"
-                        + (hasGeneration ? "; without a generation it works" : "")));
+                new WriteOutcome.Unavailable("this needs format level " + needed + ", and the group has level "
+                        + state.get().level() + " until all members run a version that knows it (heliograph status)"));
     }
 
     /**
@@ -694,9 +672,7 @@ public final class WriteService {
 
     private boolean mustBeginGroup(long term) {
         ReplicatedState now = state.get();
-        // a group that wrote before groups had numbers gets none: nodes of an older version could not read the command
-        boolean isNew = now.group() == 0 && now.desired().size() == 0;
-        return epochCheckedInTerm != term && (now.isRestored() || isNew);
+        return epochCheckedInTerm != term && (now.isRestored() || now.group() == 0);
     }
 
     /**

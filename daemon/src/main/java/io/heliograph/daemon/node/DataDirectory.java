@@ -3,6 +3,7 @@ package io.heliograph.daemon.node;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.raft.FailStop;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** The data directory of one node, locked while it is open: it cannot be used by two processes or by another node. */
 public final class DataDirectory implements AutoCloseable {
 
-    private static final int FORMAT = 1;
+    /** Development builds before 0.1.0 wrote 1, whatever the format of their logs and snapshots. */
+    private static final int FORMAT = 2;
 
     private final Path directory;
     private final FileChannel channel;
@@ -33,16 +35,22 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Creates the directory if it is missing, locks it, and checks that it belongs to this node.
      *
-     * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be read
+     * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be read; with
+     *     {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or changed, if it has the format of another version
      */
     public static DataDirectory open(Path directory, String cluster, String node) throws StartupException {
+        Path identity = directory.resolve("node.json");
+        // before the lock, which creates a file
+        if (Files.exists(identity)) {
+            checkFormat(identity);
+        } else {
+            rejectLogWithoutIdentity(directory);
+        }
         FileChannel channel = lock(directory);
         try {
-            Path identity = directory.resolve("node.json");
             if (Files.exists(identity)) {
-                check(identity, cluster, node);
+                checkOwner(identity, cluster, node);
             } else {
-                rejectLogWithoutIdentity(directory);
                 write(identity, cluster, node);
             }
             return new DataDirectory(directory, channel);
@@ -80,20 +88,33 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void check(Path identity, String cluster, String node) throws StartupException {
+    private static void checkFormat(Path identity) throws StartupException {
         JsonNode found = read(identity);
-        String foundCluster = found.path("cluster").asText();
-        String foundNode = found.path("id").asText();
         int format = found.path("format").asInt(-1);
-        if (format < 1 || foundCluster.isEmpty() || foundNode.isEmpty()) {
+        if (format < 1
+                || found.path("cluster").asText().isEmpty()
+                || found.path("id").asText().isEmpty()) {
             throw corrupted(identity, "cluster, id or format is missing");
+        }
+        if (format < FORMAT) {
+            throw new StartupException(
+                    FailStop.UNSUPPORTED_FORMAT,
+                    "data directory " + identity.getParent()
+                            + " is from a development build before 0.1.0, which this version"
+                            + " cannot read; nothing was changed. Move it away and create a new group (docs/upgrading.md)");
         }
         if (format > FORMAT) {
             throw new StartupException(
-                    10,
+                    FailStop.UNSUPPORTED_FORMAT,
                     identity + ": format " + format + " is newer than " + FORMAT
                             + ", the newest that this version of heliograph supports; run the newer version");
         }
+    }
+
+    private static void checkOwner(Path identity, String cluster, String node) throws StartupException {
+        JsonNode found = read(identity);
+        String foundCluster = found.path("cluster").asText();
+        String foundNode = found.path("id").asText();
         if (!foundCluster.equals(cluster) || !foundNode.equals(node)) {
             throw new StartupException(
                     1,

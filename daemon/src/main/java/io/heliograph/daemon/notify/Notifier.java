@@ -2,7 +2,6 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.command.Command;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
@@ -162,8 +161,7 @@ public final class Notifier {
         } finally {
             accepted.put(receiver, newest);
             long byAll = Collections.min(accepted.values());
-            boolean isReadable = state.get().level() >= Command.Type.RECORD_NOTIFIED.level();
-            if (isReadable && byAll > state.get().notified()) {
+            if (byAll > state.get().notified()) {
                 writes.recordNotified(byAll);
             }
         }

@@ -696,10 +696,7 @@ public final class Observer implements AutoCloseable {
         boolean isDifferent = isUrgent
                 || verdict.condition() != Condition.NONE
                 || Successors.of(cluster, view.withAliases()).faulty().isPresent()
-                || TopologyMonitor.mustRemember(
-                        MasterDecision.nextKnown(master, known, view),
-                        known,
-                        state.get().level());
+                || TopologyMonitor.mustRemember(MasterDecision.nextKnown(master, known, view), known);
         return new Difference(cluster, isDifferent, isUrgent, now);
     }
 

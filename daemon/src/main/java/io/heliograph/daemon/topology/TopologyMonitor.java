@@ -1,6 +1,5 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Move;
 import io.heliograph.command.Watch;
@@ -510,7 +509,7 @@ public final class TopologyMonitor implements AutoCloseable {
         }
     }
 
-    /** What the group knows of the servers. Before the newest format level, only which ones are eligible. */
+    /** What the group knows of the servers. After their list has changed, only which ones are eligible. */
     static Map<HostPort, Server> knownFromLog(RegisteredCluster cluster) {
         Watch watch = cluster.watch().orElseThrow();
         Map<HostPort, Server> known = new HashMap<>();
@@ -530,16 +529,15 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /** Whether the log does not say yet which servers are known: others than before, restarted ones, or ones with a new history. */
-    static boolean mustRemember(Map<HostPort, Server> known, Map<HostPort, Server> before, int level) {
+    static boolean mustRemember(Map<HostPort, Server> known, Map<HostPort, Server> before) {
         return !known.keySet().equals(before.keySet())
-                || (level >= Command.Type.SET_KNOWN.level()
-                        && known.entrySet().stream().anyMatch(each -> {
-                            Server old = Objects.requireNonNull(before.get(each.getKey()));
-                            Server now = each.getValue();
-                            return !old.run().equals(now.run())
-                                    || old.starts() > now.starts()
-                                    || !old.position().without(now.executed()).isUnknown();
-                        }));
+                || known.entrySet().stream().anyMatch(each -> {
+                    Server old = Objects.requireNonNull(before.get(each.getKey()));
+                    Server now = each.getValue();
+                    return !old.run().equals(now.run())
+                            || old.starts() > now.starts()
+                            || !old.position().without(now.executed()).isUnknown();
+                });
     }
 
     /**
@@ -557,13 +555,10 @@ public final class TopologyMonitor implements AutoCloseable {
         Progress progress = progress(cluster.alias());
         write(
                 progress,
-                () -> progress.isRemembered = writes.setKnown(
-                                        cluster.alias(),
-                                        cluster.revision().value(),
-                                        cluster.master().address(),
-                                        servers)
-                                instanceof WriteOutcome.Committed
-                        && isLast);
+                () -> progress.isRemembered =
+                        writes.setKnown(cluster.alias(), cluster.revision().value(), servers)
+                                        instanceof WriteOutcome.Committed
+                                && isLast);
     }
 
     private boolean isCurrent(RegisteredCluster cluster) {
@@ -713,9 +708,7 @@ public final class TopologyMonitor implements AutoCloseable {
         }
         if (proposal == null && isDead && !progress.isRemembered) {
             remember(cluster, MasterDecision.remembered(known, view), true);
-        } else if (proposal == null
-                && !(isBlank && view.get(master).writable())
-                && mustRemember(known, before, state.get().level())) {
+        } else if (proposal == null && !(isBlank && view.get(master).writable()) && mustRemember(known, before)) {
             remember(cluster, known, false);
         } else if (proposal != null
                 && now.isAgreed(roundNanos)

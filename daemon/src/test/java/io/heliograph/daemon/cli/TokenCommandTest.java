@@ -3,7 +3,6 @@ package io.heliograph.daemon.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.AuthException;
 import io.heliograph.daemon.auth.AuthenticatedCaller;
 import io.heliograph.daemon.auth.Authenticator;
@@ -66,7 +65,6 @@ class TokenCommandTest {
     @Test
     void when_no_tokens_file_is_named_then_the_group_gets_the_token() throws Exception {
         try (TestNode node = TestNode.alone()) {
-            node.state.apply(new Command.RaiseLevel(Command.Type.CREATE_TOKEN.level()));
             String url = "http://127.0.0.1:" + node.port();
             String bearer = Run.atUrl(
                             url, "token", "create", "hook", "--role=write", "--cluster=eu-*", "--expires-in=90d")

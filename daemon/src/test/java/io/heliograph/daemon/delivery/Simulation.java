@@ -124,7 +124,7 @@ final class Simulation {
     }
 
     private static SetMaster master(String alias, String address) {
-        return new SetMaster(alias, PREFIX, new Master(HostPort.parse(address), "", ""), null, true, "", 0);
+        return new SetMaster(alias, PREFIX, new Master(HostPort.parse(address), "", ""), null, true, "", 0, 0);
     }
 
     private void decide(Command command) {

@@ -49,13 +49,18 @@ public final class StateMachineFixture implements StateListener {
         return desired().get(head).orElseThrow();
     }
 
+    /** Gives the group its number, so that the next write appends only its own command. */
+    public void beginGroup() {
+        apply(new Command.BeginGroup(1, 7));
+    }
+
     public void put(String key, String value) {
         apply(new PutEntry(new Entry(key, value)));
     }
 
     public void setMaster(String alias, String address) {
         Master master = new Master(HostPort.parse(address), "10.0.0.1", "");
-        apply(new SetMaster(alias, "mysql/master", master, null, true, "", 0));
+        apply(new SetMaster(alias, "mysql/master", master, null, true, "", 0, 0));
     }
 
     public void apply(Command command) {

@@ -64,7 +64,7 @@ class FollowerTest {
 
     @Test
     void when_the_outcome_is_unknown_to_the_leader_then_the_follower_responds_so() {
-        follower.state.setMaster("a", "db1:1"); // not the first write of the group
+        follower.state.beginGroup();
         leader.log.respondWith(new CommitOutcome.Unknown("lost touch"));
         Reply reply = follower.client.call("PUT", "/v1/kv/k", "{\"value\":\"1\"}");
         assertThat(reply.status()).isEqualTo(504);

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http;
 
+import io.heliograph.command.FormatLevel;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
@@ -110,7 +111,8 @@ public final class TestNode implements AutoCloseable {
                 resolver,
                 new FakeClock(),
                 "mysql/master",
-                REQUEST_TIMEOUT);
+                REQUEST_TIMEOUT,
+                FormatLevel.SUPPORTED);
         server = ApiServer.open(configuration.http(), authenticator);
         port = ports.get(id);
         client = new Client(port);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.StateMachineFixture;
@@ -41,7 +42,14 @@ class WriteServiceTest {
     private final AddressResolver resolver = new AddressResolver(this::lookup);
     private volatile long storesEpoch;
     private final WriteService masters = new WriteService(
-            log, state.machine()::state, () -> storesEpoch, resolver, clock, "mysql/master", Duration.ofSeconds(1));
+            log,
+            state.machine()::state,
+            () -> storesEpoch,
+            resolver,
+            clock,
+            "mysql/master",
+            Duration.ofSeconds(1),
+            FormatLevel.SUPPORTED);
     private volatile boolean hangs;
     private volatile String address = "10.0.0.1";
 
@@ -83,15 +91,10 @@ class WriteServiceTest {
         assertThat(ipv4()).isEqualTo("10.0.0.1");
     }
 
-    /** A member of the first release would stop for good if it received the command. */
     @Test
-    void when_a_write_needs_a_higher_format_level_then_it_waits_until_the_group_has_it() {
+    void when_a_write_has_a_lower_generation_than_the_master_then_it_is_refused() {
         masters.set("a", DB1, false, 0, "");
 
-        assertThat(masters.failover("a", DB2, false, null, 7, "", "alice"))
-                .isInstanceOfSatisfying(WriteOutcome.Unavailable.class, refused -> assertThat(refused.message())
-                        .contains("format level 2", "heliograph status"));
-        masters.raiseLevel(2);
         assertThat(masters.failover("a", DB2, false, null, 7, "", "alice")).isInstanceOf(WriteOutcome.Committed.class);
         assertThat(masters.set("a", DB1, false, 6, "")).isInstanceOf(WriteOutcome.Refused.class);
     }
@@ -314,13 +317,14 @@ class WriteServiceTest {
 
     @Test
     void when_there_are_more_clusters_than_fit_into_a_command_then_there_are_several_commands() {
+        state.beginGroup();
         for (int i = 0; i < 501; i++) {
             state.setMaster("a" + i, "db1:3306");
         }
         WriteOutcome.Committed all = (WriteOutcome.Committed) masters.submitAll();
         assertThat(log.appended()).isEqualTo(2);
         assertThat(all.entries()).hasSize(501 * 5);
-        assertThat(all.revision()).isEqualTo(Revision.of(1, 503));
+        assertThat(all.revision()).isEqualTo(Revision.of(1, 504));
     }
 
     @Test

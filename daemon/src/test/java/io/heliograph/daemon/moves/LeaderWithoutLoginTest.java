@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
@@ -40,7 +39,6 @@ class LeaderWithoutLoginTest {
                         null,
                         cluster -> List.of(),
                         InstantSource.system())) {
-            trio.dc1.masters.raiseLevel(FormatLevel.supported());
             trio.dc1.masters.set("orders", MASTER, true, 0, "");
             trio.dc1.masters.watch("orders", Watch.Kind.MYSQL, List.of(MASTER, new HostPort("127.0.0.1", 2)));
             trio.dc1.masters.setPolicy("orders", FailoverPolicy.losing(5_000, List.of()));

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.moves.MovePlanner.Plan;
@@ -80,7 +79,6 @@ class MoveExecutorTest {
         one.write();
         node = TestNode.alone();
         node.log.becomeLeader();
-        node.masters.raiseLevel(FormatLevel.supported());
         node.masters.set("orders", one.address(), true, 0, "");
         node.masters.watch("orders", Watch.Kind.MYSQL, addresses());
         topology = Topology.create(

@@ -44,7 +44,7 @@ class DataDirectoryTest {
         }
         assertThat(data().resolve("node.json"))
                 .content()
-                .isEqualToIgnoringWhitespace("{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}");
+                .isEqualToIgnoringWhitespace("{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":2}");
         try (var files = Files.list(data())) {
             assertThat(files.map(file -> file.getFileName().toString())).containsExactlyInAnyOrder("lock", "node.json");
         }
@@ -93,8 +93,8 @@ class DataDirectoryTest {
                 "{\"cluster\":\"orders\",\"id\":\"dc1\"}",
                 "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":\"one\"}",
                 "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":0}",
-                "{\"cluster\":\"\",\"id\":\"dc1\",\"format\":1}",
-                "{\"cluster\":\"orders\",\"format\":1}"
+                "{\"cluster\":\"\",\"id\":\"dc1\",\"format\":2}",
+                "{\"cluster\":\"orders\",\"format\":2}"
             })
     void when_the_identity_is_damaged_then_it_is_corrupted_data_and_stays_unchanged(String text) throws Exception {
         identity(text);
@@ -113,10 +113,10 @@ class DataDirectoryTest {
 
     @Test
     void when_the_format_is_newer_then_the_message_says_so_even_for_another_node() throws Exception {
-        identity("{\"cluster\":\"other\",\"id\":\"dc9\",\"format\":2}");
+        identity("{\"cluster\":\"other\",\"id\":\"dc9\",\"format\":3}");
         StartupException rejected = rejection("orders", "dc1");
-        assertThat(rejected.exitCode()).isEqualTo(10);
-        assertThat(rejected).hasMessageContaining("format 2 is newer").hasMessageContaining("run the newer version");
+        assertThat(rejected.exitCode()).isEqualTo(13);
+        assertThat(rejected).hasMessageContaining("format 3 is newer").hasMessageContaining("run the newer version");
     }
 
     @Test
@@ -127,6 +127,7 @@ class DataDirectoryTest {
         assertThat(rejected.exitCode()).isEqualTo(10);
         assertThat(rejected).hasMessageContaining("has a log in raft/ but no node.json");
         assertThat(data().resolve("node.json")).doesNotExist();
+        assertThat(data().resolve("lock")).doesNotExist();
     }
 
     @Test

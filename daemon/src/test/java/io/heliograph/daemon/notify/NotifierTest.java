@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
-import io.heliograph.command.Command;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.fakes.FakeClock;
@@ -61,7 +60,6 @@ class NotifierTest {
     void start() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        node.state.apply(new Command.RaiseLevel(Command.Type.RECORD_NOTIFIED.level()));
         problems = new Problems(node.log, () -> conditions, () -> ofNodes);
         notifier = notifier();
     }

@@ -41,7 +41,6 @@ final class ClusterHistory {
     /** Within this time, each replica was asked. */
     private static final int CALM_SECONDS = 6;
 
-    private static final int LEVEL = 3;
     /** How long a promoted server may wait for its publication. */
     static final int SOON = 5;
 
@@ -881,7 +880,7 @@ final class ClusterHistory {
                 .orElseGet(() -> rules.decide(before, now, called, view));
         if (verdict.masterOrNull() == null && isDead && !wasDead) {
             log(MasterDecision.remembered(now, view));
-        } else if (verdict.masterOrNull() == null && TopologyMonitor.mustRemember(now, known, LEVEL)) {
+        } else if (verdict.masterOrNull() == null && TopologyMonitor.mustRemember(now, known)) {
             log(now);
         }
         boolean isAccepted = verdict.masterOrNull() == null

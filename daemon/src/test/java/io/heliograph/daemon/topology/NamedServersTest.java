@@ -2,7 +2,6 @@ package io.heliograph.daemon.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
@@ -19,7 +18,6 @@ class NamedServersTest {
     void when_no_administrator_has_named_a_server_then_there_is_no_login_for_it() throws Exception {
         try (TestNode node = TestNode.alone()) {
             node.log.becomeLeader();
-            node.masters.raiseLevel(FormatLevel.supported());
             node.masters.set("orders", WATCHED, true, 0, "");
             node.masters.watch("orders", Watch.Kind.MYSQL, List.of(WATCHED, REPLICA));
             NamedServers named = new NamedServers(node.state.machine()::state);

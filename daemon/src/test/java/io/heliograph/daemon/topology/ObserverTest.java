@@ -47,7 +47,6 @@ class ObserverTest implements RoleProbe {
     void start() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        node.masters.raiseLevel(2);
         node.masters.set("orders", DB1, true, 0, "");
         node.masters.watch("orders", Watch.Kind.MYSQL, List.of(DB1, DB2));
         observer = new Observer(

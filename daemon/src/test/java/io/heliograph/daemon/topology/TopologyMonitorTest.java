@@ -3,7 +3,6 @@ package io.heliograph.daemon.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Move;
 import io.heliograph.command.SemiSync;
@@ -63,7 +62,6 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     void watch() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        node.masters.raiseLevel(2);
         node.masters.set("orders", DB1, true, 0, "");
         node.masters.watch("orders", Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
         monitor = monitor();
@@ -247,7 +245,6 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         rounds(4);
         assertThat(monitor.status("orders").orElseThrow().message()).contains("promote a replica");
 
-        node.masters.raiseLevel(FormatLevel.supported());
         SemiSync semiSync = new SemiSync(List.of(DB1, DB2, DB3), 1, 86_400_000);
         node.masters.setPolicy("orders", new FailoverPolicy(semiSync, List.of(), 0));
         rounds(4);
@@ -532,7 +529,6 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
                 DB1, Observation.seen(true, null, false).with(server("1", "run", 7, "0-1:1-9", 2)),
                 DB2, Observation.seen(false, DB1, true),
                 DB3, Observation.seen(false, DB1, true));
-        node.masters.raiseLevel(3);
         rounds(3);
         lose();
         rounds(22);
@@ -609,7 +605,6 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     /** Another node led when it died. */
     @Test
     void when_the_master_is_dead_before_the_election_then_the_new_leader_remembers_what_the_servers_had() {
-        node.masters.raiseLevel(3);
         Observation replica = Observation.seen(false, DB1, true);
         observed = Map.of(
                 DB1, Observation.seen(true, null, false).with(facts("1", "0-1:1-5")),
@@ -719,7 +714,6 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     @Test
     void when_the_master_moves_then_nobody_else_publishes_and_a_server_that_differs_is_a_condition() {
-        node.masters.raiseLevel(5);
         long revision = node.state
                 .machine()
                 .state()

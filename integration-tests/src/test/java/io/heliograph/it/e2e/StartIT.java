@@ -184,6 +184,21 @@ class StartIT {
     }
 
     @Test
+    void when_the_data_directory_is_from_an_earlier_build_then_the_server_exits_with_13_and_creates_nothing()
+            throws IOException {
+        try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {
+            HeliographNode node = group.node("dc1");
+            Path identity = Files.createDirectories(node.dataDir()).resolve("node.json");
+            String earlier = "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}";
+            Files.writeString(identity, earlier);
+
+            assertThat(startError(node, 13)).contains(node.dataDir().toString(), "development build");
+            assertThat(node.dataDir().toFile().list()).containsExactly("node.json");
+            assertThat(identity).hasContent(earlier);
+        }
+    }
+
+    @Test
     void when_the_snapshot_is_damaged_then_the_server_exits_with_10_and_names_the_file() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").start()) {
             HeliographNode node = group.awaitLeader();

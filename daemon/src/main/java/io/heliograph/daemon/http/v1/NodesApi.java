@@ -76,7 +76,7 @@ public final class NodesApi {
         json.put("lastApplied", status.lastApplied());
         json.put("snapshotIndex", status.snapshotIndex());
         json.put("formatLevel", node.machine().state().level());
-        json.put("supportedFormatLevel", FormatLevel.supported());
+        json.put("supportedFormatLevel", FormatLevel.SUPPORTED.highest());
         json.put("epoch", node.machine().state().epoch());
         json.put("stateDigest", node.machine().digest());
         json.put("delivering", node.delivery().isOpen());

@@ -175,11 +175,8 @@ public final class TokensApi {
                 .filter(hash -> !hash.isEmpty())
                 .distinct()
                 .toList();
-        WriteOutcome outcome = writes.commit(
-                request,
-                () -> mayBeLast && !others.isEmpty()
-                        ? service.revokeAdmin(name, hashes, others)
-                        : service.revokeToken(name, hashes));
+        WriteOutcome outcome =
+                writes.commit(request, () -> service.revokeToken(name, hashes, mayBeLast ? others : List.of()));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }

@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.orchestrator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -88,7 +87,6 @@ class OrchestratorApiTest {
 
     @Test
     void when_a_script_begins_a_downtime_then_the_server_is_in_maintenance_until_the_end() {
-        node.state.apply(new Command.RaiseLevel(FormatLevel.supported()));
         node.state.setMaster("lab1", "db1:3311");
         HostPort replica = HostPort.parse("db2:3311");
         node.state.apply(
@@ -138,7 +136,6 @@ class OrchestratorApiTest {
 
     @Test
     void when_recoveries_are_disabled_then_that_is_shown_until_they_are_enabled() {
-        node.state.apply(new Command.RaiseLevel(FormatLevel.supported()));
         assertThat(node.client.get("/api/disable-global-recoveries").status()).isEqualTo(200);
         assertThat(node.state.machine().state().pausedUntil()).isPositive();
         assertThat(node.client.get("/api/enable-global-recoveries").status()).isEqualTo(200);
@@ -180,6 +177,7 @@ class OrchestratorApiTest {
     @Test
     void when_the_outcome_of_a_write_is_unknown_then_the_message_says_so() {
         node.state.setMaster("a", "db1:1");
+        node.state.beginGroup();
         node.log.respondWith(new CommitOutcome.Unknown("timeout"));
         expect(
                 "submit-masters-to-kv-stores",

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
@@ -141,10 +140,7 @@ class ProblemKindTest {
             case UNKNOWN_KEY -> get("/v1/kv/nosuch");
             case UNKNOWN_STORE -> post("/v1/stores/nosuch/adopt", "");
             case UNKNOWN_MEMBER -> post("/v1/leader", "{\"to\":\"nosuch\"}");
-            case UNKNOWN_TOKEN -> {
-                node.state.apply(new Command.RaiseLevel(Command.Type.REVOKE_TOKEN.level()));
-                yield Response.of(node.client.call("DELETE", "/v1/tokens/nosuch", ""));
-            }
+            case UNKNOWN_TOKEN -> Response.of(node.client.call("DELETE", "/v1/tokens/nosuch", ""));
             case METHOD_NOT_ALLOWED -> Response.of(node.client.call("PATCH", "/v1/clusters/orders", ""), "Allow");
             case NOT_JSON -> Response.of(
                     node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Content-Type", "text/plain")));
@@ -196,7 +192,7 @@ class ProblemKindTest {
         switch (kind) {
             case NOT_AVAILABLE -> node.log.loseLeader();
             case OUTCOME_UNKNOWN -> {
-                node.state.setMaster("a", "db1:1"); // not the first write of the group
+                node.state.beginGroup();
                 node.log.respondWith(new CommitOutcome.Unknown("no answer in time"));
             }
             case SNAPSHOT_FAILED -> node.log.failWith(new IllegalStateException("disk full"));

@@ -8,8 +8,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.JsonSchema;
 import com.networknt.schema.JsonSchemaFactory;
 import com.networknt.schema.SpecVersion.VersionFlag;
-import io.heliograph.command.Command;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -35,7 +33,6 @@ class OpenApiTest {
     @BeforeAll
     static void start() throws Exception {
         trio = new Trio().open();
-        trio.dc1.state.apply(new Command.RaiseLevel(FormatLevel.supported()));
         trio.dc1.state.setMaster("orders", "db1:3306");
         trio.dc1.state.setMaster("orders", "db2:3306");
         trio.dc1.state.put("plain/key", "value");

@@ -2,7 +2,6 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.auth.SecretHash;
@@ -36,7 +35,6 @@ class TokensApiTest {
         node = new TestNode("dc1", Map.of("dc1", TestNode.freePort()), authenticator, null, true);
         started.set(node);
         node.tokensFile = new Tokens(Map.of("admin", ADMIN), Map.of());
-        node.state.apply(new Command.RaiseLevel(Command.Type.CREATE_TOKEN.level()));
     }
 
     @AfterEach
@@ -143,15 +141,5 @@ class TokensApiTest {
             assertThat(create("{" + wrong + "}").status()).as(wrong).isEqualTo(400);
         }
         assertThat(node.state.machine().state().tokens().byName()).isEmpty();
-    }
-
-    @Test
-    void when_a_member_has_an_old_version_then_tokens_are_not_created() throws Exception {
-        try (TestNode old = TestNode.alone()) {
-            assertThat(old.client
-                            .call("POST", "/v1/tokens", "{\"name\":\"a\",\"role\":\"read\"}")
-                            .detail())
-                    .contains("until all members run a version that knows it");
-        }
     }
 }

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverWishes;
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.Client;
@@ -158,7 +157,6 @@ class V1ApiTest {
 
     @Test
     void when_a_cluster_is_watched_again_without_its_kind_then_that_stays() throws Exception {
-        node.masters.raiseLevel(FormatLevel.supported());
         register();
         client.call(
                 "PUT",
@@ -172,7 +170,6 @@ class V1ApiTest {
     }
 
     private void watch() throws Exception {
-        node.masters.raiseLevel(FormatLevel.supported());
         register();
         client.call("PUT", "/v1/clusters/orders/watch", "{\"servers\":[\"db1:3306\",\"db2:3306\"]}");
     }
@@ -243,7 +240,6 @@ class V1ApiTest {
     /** Their acknowledgements prove that no write is lost. */
     @Test
     void when_other_servers_are_watched_then_automatic_failover_is_checked_again() throws Exception {
-        node.masters.raiseLevel(FormatLevel.supported());
         register();
         String servers = "{\"servers\":[\"db1:3306\",\"db2:3306\"]}";
         client.call("PUT", "/v1/clusters/orders/watch", servers);
@@ -574,7 +570,7 @@ class V1ApiTest {
 
     @Test
     void when_the_outcome_is_unknown_then_it_is_504() {
-        node.state.setMaster("first", "db1:1");
+        node.state.beginGroup();
         node.log.respondWith(new CommitOutcome.Unknown("no quorum in time"));
         Reply reply = register();
         assertThat(reply.status()).isEqualTo(504);

@@ -60,9 +60,8 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     }
 
     private static final String FILE = "identity";
-    private static final int VERSION = 1;
-    /** Also has {@link Group#origin}. */
-    private static final int VERSION_OF_RESTORED = 2;
+    /** Development builds before 0.1.0 wrote 1 and 2. */
+    private static final int VERSION = 3;
 
     /** An empty node. */
     public static final NodeIdentity NONE =
@@ -111,16 +110,13 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     public byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            boolean isRestored = !group.origin.equals(Origin.NONE);
-            out.writeInt(isRestored ? VERSION_OF_RESTORED : VERSION);
+            out.writeInt(VERSION);
             out.writeByte(number(state));
             out.writeLong(group.incarnation);
             out.writeLong(group.number);
-            if (isRestored) {
-                out.writeLong(group.origin.group);
-                out.writeLong(group.origin.last.index());
-                out.writeLong(group.origin.last.term());
-            }
+            out.writeLong(group.origin.group);
+            out.writeLong(group.origin.last.index());
+            out.writeLong(group.origin.last.term());
             out.writeLong(committed.index());
             out.writeLong(committed.term());
             out.writeLong(members.index());
@@ -135,17 +131,14 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     public static NodeIdentity decode(byte[] bytes) throws IOException {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
             int version = in.readInt();
-            if (version < VERSION || version > VERSION_OF_RESTORED) {
-                throw new IOException(
-                        "identity of version " + version + " is not supported, only up to " + VERSION_OF_RESTORED);
+            if (version != VERSION) {
+                throw new IOException("identity of version " + version + " is not supported, only " + VERSION);
             }
             State state = state(in.readByte());
             Group group = new Group(
                     in.readLong(),
                     in.readLong(),
-                    version == VERSION
-                            ? Origin.NONE
-                            : new Origin(in.readLong(), new LogPosition(in.readLong(), in.readLong())));
+                    new Origin(in.readLong(), new LogPosition(in.readLong(), in.readLong())));
             LogPosition committed = new LogPosition(in.readLong(), in.readLong());
             long membersIndex = in.readLong();
             Map<String, GroupMember> members = MembersCodec.decode(in.readAllBytes());

@@ -29,7 +29,9 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
 
     static final String FILE = "snapshot";
 
-    private static final int VERSION = 1;
+    /** Development builds before 0.1.0 wrote 1. */
+    private static final int VERSION = 2;
+
     private static final int MAGIC = 0x48475253;
     private static final int HEADER_BYTES = 3 * Integer.BYTES;
 
@@ -51,6 +53,11 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
             throw new IOException("this is not a snapshot: it does not start with HGRS");
         }
         int version = in.getInt();
+        if (version == 1) {
+            throw new IOException(
+                    "the snapshot is from a development build before 0.1.0, which this version cannot read;"
+                            + " create a new group and register the clusters again (docs/upgrading.md)");
+        }
         if (version != VERSION) {
             throw new IOException("the snapshot has version " + version + ", supported is " + VERSION
                     + "; use the version of heliograph that wrote it");

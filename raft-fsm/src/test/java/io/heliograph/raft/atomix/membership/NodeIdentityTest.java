@@ -29,8 +29,8 @@ class NodeIdentityTest {
                         LogPosition.START,
                         new MemberList(0, new TreeMap<>()))
                 .encode();
-        bytes[Integer.BYTES - 1] = 3;
+        bytes[Integer.BYTES - 1] = 4;
 
-        assertThatThrownBy(() -> NodeIdentity.decode(bytes)).hasMessageContaining("version 3 is not supported");
+        assertThatThrownBy(() -> NodeIdentity.decode(bytes)).hasMessageContaining("version 4 is not supported");
     }
 }

@@ -1,0 +1,88 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.http.TestNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Commands reject the data of development builds before 0.1.0, and change none of it. {@code StartIT} covers the server. */
+class EarlierBuildTest {
+
+    /** Saved by the last build with the old formats. */
+    private static final Path SAVED = Path.of("src/test/resources/golden/snapshot-of-earlier-build.hex");
+
+    @TempDir
+    private Path directory;
+
+    private String configuration;
+    private String snapshot;
+
+    @BeforeEach
+    void writeFiles() throws IOException {
+        String text =
+                """
+                cluster: orders
+                node: { id: dc1, data-dir: data }
+                raft:
+                  listen: "127.0.0.1:%1$d"
+                  members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:3000" } }
+                http: { listen: "127.0.0.1:3000" }
+                """
+                        .formatted(TestNode.freePort());
+        configuration = Files.writeString(directory.resolve("h.yaml"), text).toString();
+        byte[] saved = HexFormat.of().parseHex(Files.readString(SAVED).replace("\n", ""));
+        snapshot = Files.write(directory.resolve("saved"), saved).toString();
+    }
+
+    /** Modification time and content of every file and directory. */
+    private Map<Path, String> files() throws IOException {
+        Map<Path, String> files = new TreeMap<>();
+        try (Stream<Path> all = Files.walk(directory)) {
+            for (Path file : all.toList()) {
+                String content = Files.isDirectory(file) ? "" : HexFormat.of().formatHex(Files.readAllBytes(file));
+                files.put(file, Files.getLastModifiedTime(file) + " " + content);
+            }
+        }
+        return files;
+    }
+
+    private Run restore(String source) {
+        return Run.of("snapshot", "restore", "-f", configuration, source, "--give-up-the-old-group-of", "orders");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"log", "snapshot"})
+    void when_the_data_directory_is_from_an_earlier_build_then_commands_exit_with_13_and_change_nothing(String file)
+            throws IOException {
+        Path data = directory.resolve("data");
+        Files.copy(
+                Path.of(snapshot), Files.createDirectories(data.resolve("raft")).resolve(file));
+        Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}");
+        Map<Path, String> before = files();
+
+        Run.of("bootstrap", "-f", configuration).expectFailure(13, data.toString(), "development build");
+        restore("--survivor").expectFailure(13, data.toString(), "development build");
+        restore("--file=" + snapshot).expectFailure(13, data.toString(), "development build");
+
+        assertThat(files()).isEqualTo(before);
+    }
+
+    @Test
+    void when_a_snapshot_is_from_an_earlier_build_then_it_is_neither_inspected_nor_restored() {
+        Run.of("snapshot", "inspect", snapshot, "--cluster", "orders").expectFailure(1, "development build");
+        restore("--file=" + snapshot).expectFailure(1, "development build");
+
+        assertThat(directory.resolve("data/raft")).doesNotExist();
+    }
+}

@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 
-/** HTTP client for one {@link TestNode}. */
+/** HTTP client for one {@link TestNode}. Fails if a response under {@code /v1} differs from {@link OpenApi}. */
 public final class Client {
 
     /** A response. */
@@ -63,7 +63,11 @@ public final class Client {
         headers.forEach(request::setHeader);
         try {
             HttpResponse<String> response = HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
-            return new Reply(response.statusCode(), response.body(), response.headers());
+            Reply reply = new Reply(response.statusCode(), response.body(), response.headers());
+            if (path.startsWith("/v1/") && !method.equals("HEAD")) {
+                OpenApi.check(method, path, reply);
+            }
+            return reply;
         } catch (IOException e) {
             throw new AssertionError(method + " " + path + ": " + e, e);
         } catch (InterruptedException e) {

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http;
 
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.Watch;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
@@ -25,6 +26,9 @@ import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.moves.MoveExecutor;
 import io.heliograph.daemon.topology.NamedServers;
 import io.heliograph.daemon.topology.Topology;
+import io.heliograph.db.DatabaseLogin;
+import io.heliograph.db.DatabaseProbe;
+import io.heliograph.db.Logins;
 import io.heliograph.kv.Owner;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.testing.Patience;
@@ -58,6 +62,8 @@ public final class TestNode implements AutoCloseable {
     public final WriteService masters;
     public final Client client;
     private final ApiServer server;
+    private final Topology topology;
+    private final MoveExecutor moves;
     private final int port;
     private final AddressResolver resolver = FakeResolver.create();
     public volatile Tokens tokensFile = Tokens.NONE;
@@ -84,6 +90,17 @@ public final class TestNode implements AutoCloseable {
             Authenticator authenticator,
             Configuration.@Nullable Auth auth,
             boolean gets)
+            throws IOException {
+        this(id, ports, authenticator, auth, gets, null);
+    }
+
+    private TestNode(
+            String id,
+            Map<String, Integer> ports,
+            Authenticator authenticator,
+            Configuration.@Nullable Auth auth,
+            boolean gets,
+            @Nullable DatabaseProbe probe)
             throws IOException {
         Metrics metrics = new Metrics();
         log = new FakeLog(id, state.machine());
@@ -119,22 +136,22 @@ public final class TestNode implements AutoCloseable {
         metrics.watchRaft(log::status);
         metrics.watchStores(delivery::status);
         metrics.watchWaits(delivery::waits);
-        Topology topology = Topology.create(
+        topology = Topology.create(
                 log,
                 state.machine()::state,
                 masters,
-                Map.of(),
+                probe == null ? Map.of() : Map.of(Watch.Kind.MYSQL, probe),
                 new NamedServers(state.machine()::state),
-                Duration.ofSeconds(5),
+                Duration.ofSeconds(1),
                 Duration.ZERO,
                 false);
-        MoveExecutor moves = new MoveExecutor(
+        moves = new MoveExecutor(
                 log,
                 state.machine()::state,
                 masters,
                 topology,
-                null,
-                alias -> null,
+                probe,
+                alias -> new MoveExecutor.Login("repl", "secret"),
                 null,
                 cluster -> List.of(),
                 InstantSource.system());
@@ -156,6 +173,18 @@ public final class TestNode implements AutoCloseable {
 
     public static TestNode alone() throws IOException {
         return new TestNode("dc1", Map.of("dc1", freePort()));
+    }
+
+    /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
+    public static TestNode monitoring() throws IOException {
+        Logins logins = server -> new DatabaseLogin("helio", "any", null, false);
+        DatabaseProbe probe = DatabaseProbe.mysql(logins, logins, Patience.seconds(1));
+        TestNode node = new TestNode("dc1", Map.of("dc1", freePort()), Authenticator.open(), null, true, probe);
+        node.state.machine().onChange(node.topology::wake);
+        node.state.machine().onChange(node.moves::wake);
+        node.topology.start();
+        node.moves.start();
+        return node;
     }
 
     private static Configuration configuration(
@@ -220,6 +249,8 @@ public final class TestNode implements AutoCloseable {
 
     @Override
     public void close() {
+        moves.close();
+        topology.close();
         log.close();
         server.close();
         delivery.close();

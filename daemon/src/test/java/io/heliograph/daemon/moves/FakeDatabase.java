@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Speaks as much of the protocol of MariaDB or MySQL as a move needs. Replication is immediate. */
-final class FakeDatabase implements AutoCloseable {
+public final class FakeDatabase implements AutoCloseable {
     /** By port. */
     private static final Map<Integer, FakeDatabase> ALL = new ConcurrentHashMap<>();
 
@@ -80,7 +80,7 @@ final class FakeDatabase implements AutoCloseable {
     private long nextConnection = 10;
     private long lockOwner;
 
-    FakeDatabase(int id, boolean isMariaDb) throws IOException {
+    public FakeDatabase(int id, boolean isMariaDb) throws IOException {
         this.id = id;
         this.isMariaDb = isMariaDb;
         this.version = isMariaDb ? "10.11.6-MariaDB" : "9.7.4";
@@ -108,7 +108,7 @@ final class FakeDatabase implements AutoCloseable {
         accept.start();
     }
 
-    HostPort address() {
+    public HostPort address() {
         return new HostPort("127.0.0.1", socket.getLocalPort());
     }
 
@@ -119,7 +119,7 @@ final class FakeDatabase implements AutoCloseable {
     /**
      * @param other null for nobody
      */
-    synchronized void follow(@Nullable FakeDatabase other) {
+    public synchronized void follow(@Nullable FakeDatabase other) {
         source = other == null ? 0 : other.socket.getLocalPort();
         readOnly = true;
     }
@@ -144,7 +144,7 @@ final class FakeDatabase implements AutoCloseable {
     }
 
     /** As the documentation of automatic failover says. */
-    void semiSync(boolean isMaster) {
+    public void semiSync(boolean isMaster) {
         variables.put("rpl_semi_sync_master_enabled", isMaster ? "ON" : "OFF");
         variables.put("rpl_semi_sync_master_timeout", "86400000");
         variables.put("rpl_semi_sync_master_wait_point", "AFTER_SYNC");
@@ -163,7 +163,7 @@ final class FakeDatabase implements AutoCloseable {
     }
 
     /** Unreachable, or dead. */
-    void down() {
+    public void down() {
         isDown = true;
         for (Socket each : connections.values()) {
             try {
@@ -179,7 +179,7 @@ final class FakeDatabase implements AutoCloseable {
                 .allMatch(each -> executed.getOrDefault(each.getKey(), 0L) >= each.getValue());
     }
 
-    synchronized boolean write() {
+    public synchronized boolean write() {
         if (readOnly) {
             return false;
         }

@@ -144,7 +144,7 @@ paths:
               type: object
               properties:
                 kind: &kind { enum: [mysql, mariadb, postgresql], default: mysql }
-                servers: &servers { type: array, minItems: 1, maxItems: 50, items: { $ref: "#/components/schemas/HostPort" } }
+                servers: { type: array, minItems: 2, maxItems: 50, items: { $ref: "#/components/schemas/HostPort" } }
                 failover: { type: boolean, description: "Replace a dead master without a person; unchanged if absent. Confirms the last one." }
                 mayLose: { type: string, example: "5s", description: "With asynchronous replication, failover may lose writes of this time before the master died, from 3s to 50s. If more would be lost, a person decides." }
                 prefer: { description: "These servers become the master before others, in this order.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
@@ -224,9 +224,9 @@ paths:
       x-role: admin
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: *servers, watched: { type: array, description: "More servers of the cluster, which are not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, required: [servers], additionalProperties: false } } }
+        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: { type: array, items: { $ref: "#/components/schemas/HostPort" } }, watched: { type: array, description: "More servers of the cluster, which are not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, required: [servers], additionalProperties: false } } }
       responses:
-        "200": { description: "The servers, and warnings about replicas that were not found.", content: { application/json: { schema: { type: object, properties: { servers: { type: array, items: { type: object } }, notAsked: { type: array, description: "Names that these servers use for others.", items: { $ref: "#/components/schemas/HostPort" } }, warnings: { type: array, items: { type: string } } }, required: [servers, notAsked, warnings] } } } }
+        "200": { description: "The servers, and warnings about replicas that were not found.", content: { application/json: { schema: { type: object, properties: { servers: { type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }, notAsked: { type: array, description: "Names that these servers use for others.", items: { $ref: "#/components/schemas/HostPort" } }, warnings: { type: array, items: { type: string } } }, required: [servers, notAsked, warnings], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/submit:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -292,14 +292,14 @@ paths:
           application/json:
             schema: { type: object, properties: { to: { type: string } }, required: [to], additionalProperties: false }
       responses:
-        "200": { description: The new leader., content: { application/json: { schema: { type: object, properties: { leader: { type: string } }, required: [leader] } } } }
+        "200": { description: The new leader., content: { application/json: { schema: { type: object, properties: { leader: { type: string } }, required: [leader], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/snapshots:
     post:
       summary: Take a snapshot on this node
       x-role: write
       responses:
-        "200": { description: The snapshot is on disk., content: { application/json: { schema: { type: object, properties: { snapshotIndex: { type: integer } }, required: [snapshotIndex] } } } }
+        "200": { description: The snapshot is on disk., content: { application/json: { schema: { type: object, properties: { snapshotIndex: { type: integer } }, required: [snapshotIndex], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/snapshots/newest:
     get:
@@ -308,7 +308,7 @@ paths:
       responses:
         "200":
           description: A snapshot, base64.
-          content: { application/json: { schema: { type: object, properties: { node: { type: string }, bytes: { type: string, contentEncoding: base64 } }, required: [node, bytes] } } }
+          content: { application/json: { schema: { type: object, properties: { node: { type: string }, bytes: { type: string, contentEncoding: base64 } }, required: [node, bytes], additionalProperties: false } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/members:
     get:
@@ -427,7 +427,7 @@ paths:
       responses:
         "200":
           description: This group owns the store.
-          content: { application/json: { schema: { type: object, properties: { store: { type: string }, owner: { type: string } }, required: [store, owner] } } }
+          content: { application/json: { schema: { type: object, properties: { store: { type: string }, owner: { type: string } }, required: [store, owner], additionalProperties: false } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/reload:
     post:
@@ -537,11 +537,18 @@ components:
         next: { type: string, minLength: 1, description: What to do next. }
         outcome: { enum: [refused, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
+        problems: { description: "Errors in the configuration file, or the blockers of a switchover or failover.", type: array, items: { type: string } }
+        alias: { description: "With blockers; this field and the next three are as in Switch.", type: string }
+        from: { $ref: "#/components/schemas/HostPort" }
+        to: { type: [string, "null"] }
+        lost: { type: integer }
       required: [type, title, status, detail, next]
+      additionalProperties: false
     Entry:
       type: object
       properties: { key: { type: string }, value: { type: string } }
       required: [key, value]
+      additionalProperties: false
     RevisedEntry:
       type: object
       properties: { key: { type: string }, value: { type: string }, revision: { $ref: "#/components/schemas/Revision" }, quorum: { $ref: "#/components/schemas/Quorum" }, asOf: { $ref: "#/components/schemas/AsOf" } }
@@ -635,9 +642,9 @@ components:
               lagSeconds: { type: [integer, "null"] }
               place: { description: "The node that is next to it; null if another one is as near.", type: [string, "null"] }
               observations: { description: By node., type: object, additionalProperties: { $ref: "#/components/schemas/Observation" } }
-            required: [server, eligible, obstacle, known, observations]
+            required: [server, eligible, obstacle, known, lagSeconds, place, observations]
             additionalProperties: false
-      required: [kind, master, condition, severity, since, message, command, proposal, blank, automaticFailover, waitsFor, servers]
+      required: [kind, master, condition, severity, since, message, command, proposal, blank, automaticFailover, mayLose, failoverWaitsUntil, pausedUntil, next, nextReason, prefer, onlyHere, waitsFor, servers]
       additionalProperties: false
     Move:
       description: The last move of the master.
@@ -665,7 +672,7 @@ components:
     Observation:
       type: object
       properties:
-        state: { enum: [seen, gone, unclear] }
+        state: &serverState { enum: [seen, gone, unclear, not_asked] }
         writable: { type: boolean }
         source: { type: [string, "null"] }
         receiving: { type: boolean }
@@ -673,6 +680,17 @@ components:
         sinceMillis: { type: integer, description: Time since it has been like this. }
         note: { type: string }
       required: [state, writable, source, receiving, ageMillis, sinceMillis, note]
+      additionalProperties: false
+    DiscoveredServer:
+      type: object
+      properties:
+        server: { $ref: "#/components/schemas/HostPort" }
+        state: *serverState
+        writable: { type: boolean }
+        source: { type: [string, "null"] }
+        receiving: { type: boolean }
+        note: { type: string }
+      required: [server, state, writable, source, receiving, note]
       additionalProperties: false
     Failover:
       type: object
@@ -729,17 +747,17 @@ components:
       properties:
         cluster: { type: string }
         epoch: { type: integer }
-        stores:
+        stores: &storeEpochs
           type: object
           additionalProperties:
             type: object
-            properties: { epoch: { type: integer }, fenced: { type: boolean }, owner: { type: [string, "null"] }, problem: { type: [string, "null"] } }
+            properties: { epoch: { type: integer }, fenced: { type: boolean }, owner: { description: Empty for none., type: string }, problem: { description: Empty for none., type: string } }
             required: [epoch, fenced, owner, problem]
             additionalProperties: false
         elsewhere:
           description: For each other member, its stores in the same format, or the problem that prevented reading them.
           type: object
-          additionalProperties: { type: object, properties: { stores: { type: object }, problem: { type: string } }, additionalProperties: false }
+          additionalProperties: { type: object, properties: { stores: *storeEpochs, problem: { type: string } }, additionalProperties: false }
       required: [cluster, epoch, stores]
       additionalProperties: false
     Store:
@@ -761,15 +779,15 @@ components:
       additionalProperties: false
     Node:
       type: object
-      properties: &node
+      properties:
         id: { type: string }
         cluster: { type: string }
         version: { type: string }
         role: { enum: [leader, follower, candidate, inactive] }
-        standing: { type: string }
+        standing: { enum: [joining, member, removed, superseded] }
         standingNote: { type: string }
         term: { type: integer }
-        leader: { type: [object, "null"], properties: { id: { type: string }, http: { type: string } }, required: [id, http] }
+        leader: { type: [object, "null"], properties: { id: { type: string }, http: { type: string } }, required: [id, http], additionalProperties: false }
         hasQuorum: { type: boolean }
         asOf: { $ref: "#/components/schemas/AsOf" }
         commitIndex: { type: integer }
@@ -795,13 +813,11 @@ components:
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         stores: { type: array, items: { $ref: "#/components/schemas/Store" } }
         reachable: { const: true }
-      required: [id, cluster, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, epoch, stateDigest, delivering, mastersWithoutAddress, members, stores]
+      required: [id, cluster, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, formatLevel, supportedFormatLevel, epoch, stateDigest, delivering, mastersWithoutAddress, warnings, members, stores]
       additionalProperties: false
     ReachableNode:
-      type: object
-      properties: *node
-      required: [id, role, reachable, stores]
-      additionalProperties: false
+      $ref: "#/components/schemas/Node"
+      required: [reachable]
     UnreachableNode:
       type: object
       properties: { id: { type: string }, reachable: { const: false } }

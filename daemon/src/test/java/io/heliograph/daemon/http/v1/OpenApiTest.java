@@ -1,184 +1,228 @@
 package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.SpecVersion.VersionFlag;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.OpenApi;
+import io.heliograph.daemon.http.OpenApi.Operation;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.moves.FakeDatabase;
+import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.Patience;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.yaml.snakeyaml.Yaml;
 
-/** Compares {@code /v1/openapi.yaml} with the routes and with real responses. */
+/**
+ * Compares {@code openapi.yaml} with the routes and the request records. The test client validates the responses of all API
+ * tests; this one makes sure that the schemas are strict, and that no operation is left out.
+ */
 class OpenApiTest {
 
-    private static final JsonSchemaFactory SCHEMAS = JsonSchemaFactory.getInstance(VersionFlag.V202012);
-    private static Trio trio;
-    private static JsonNode document;
+    /** Operations that have responded with a success. */
+    private final Set<String> succeeded = new TreeSet<>();
 
-    @BeforeAll
-    static void start() throws Exception {
-        trio = new Trio().open();
-        trio.dc1.state.setMaster("orders", "db1:3306");
-        trio.dc1.state.setMaster("orders", "db2:3306");
-        trio.dc1.state.put("plain/key", "value");
-        document = new ObjectMapper()
-                .valueToTree(
-                        new Yaml().load(trio.dc1.client.get("/v1/openapi.yaml").body()));
+    /**
+     * @param body JSON with single quotes
+     */
+    private JsonNode call(TestNode node, String method, String path, String body, int status) {
+        Reply reply = node.client.call(method, path, body.replace('\'', '"'));
+        assertThat(reply.status()).as("%s %s: %s", method, path, reply.body()).isEqualTo(status);
+        if (status < 300) {
+            succeeded.add(OpenApi.find(method, path).orElseThrow().toString());
+        }
+        return reply.json();
     }
 
-    @AfterAll
-    static void stop() {
-        trio.close();
+    private JsonNode get(TestNode node, String path) {
+        return call(node, "GET", path, "", 200);
     }
 
     @Test
-    void when_routes_are_listed_then_the_document_has_the_same_with_the_same_roles() {
+    void when_routes_are_listed_then_the_document_has_the_same_with_the_same_roles() throws Exception {
         Map<String, String> documented = new TreeMap<>();
-        document.path("paths")
-                .properties()
-                .forEach(path -> path.getValue().properties().forEach(operation -> {
-                    if (!operation.getKey().equals("parameters")) {
-                        documented.put(
-                                operation.getKey().toUpperCase(java.util.Locale.ROOT) + " " + path.getKey(),
-                                operation.getValue().path("x-role").asText());
-                    }
-                }));
+        OpenApi.OPERATIONS.forEach(each ->
+                documented.put(each.toString(), each.definition().path("x-role").asText()));
         Map<String, String> routes = new TreeMap<>();
-        for (Router.RouteInfo route : trio.dc1.routes()) {
-            if (!route.pattern().startsWith("/api/") && !route.pattern().matches("/(ui/.*)?")) {
-                Role role = route.access().role();
-                routes.put(
-                        route.method() + " " + route.pattern().replace("*}", "}"), role == null ? "none" : role.word());
+        try (TestNode node = TestNode.alone()) {
+            assertThat(node.client.get("/v1/openapi.yaml").body()).startsWith("openapi: ");
+            for (Router.RouteInfo route : node.routes()) {
+                if (!route.pattern().startsWith("/api/") && !route.pattern().matches("/(ui/.*)?")) {
+                    Role role = route.access().role();
+                    routes.put(
+                            route.method() + " " + route.pattern().replace("*}", "}"),
+                            role == null ? "none" : role.word());
+                }
             }
         }
         assertThat(documented).isEqualTo(routes);
     }
 
-    /** The schema of a response, with all schemas that it refers to. */
-    private static JsonSchema schema(String path, String method, int status) {
-        JsonNode responses = document.path("paths").path(path).path(method).path("responses");
-        JsonNode response = responses.has(Integer.toString(status))
-                ? responses.path(Integer.toString(status))
-                : document.at(responses.path("default").path("$ref").asText().substring(1));
-        JsonNode content = response.path("content");
-        assertThat(content.size()).as(method + " " + path + " " + status).isEqualTo(1);
-        ObjectNode schema = content.iterator().next().path("schema").deepCopy();
-        schema.set("components", document.path("components"));
-        return SCHEMAS.getSchema(schema);
+    @Test
+    void when_the_document_has_a_reference_then_its_target_exists() {
+        assertThat(OpenApi.DOCUMENT.findValuesAsText("$ref"))
+                .hasSizeGreaterThan(50)
+                .noneMatch(
+                        reference -> OpenApi.DOCUMENT.at(reference.substring(1)).isMissingNode());
     }
 
-    private static void check(TestNode node, String method, String template, String path, String body, int status) {
-        Reply reply = node.client.call(method, path, body);
-        assertThat(reply.status()).as(reply.body()).isEqualTo(status);
-        String type = reply.type().replaceAll(";.*", "");
-        assertThat(type).isEqualTo(status < 400 ? "application/json" : "application/problem+json");
-        assertThat(schema(template, method.toLowerCase(java.util.Locale.ROOT), status)
-                        .validate(reply.json()))
-                .as(reply.body())
-                .isEmpty();
+    @Test
+    void when_a_schema_describes_an_object_then_it_allows_no_undocumented_fields() {
+        assertThat(objectSchemas(OpenApi.DOCUMENT))
+                .hasSizeGreaterThan(50)
+                .allMatch(schema -> schema.has("additionalProperties"));
     }
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = ' ',
-            nullValues = "-",
-            value = {
-                "GET /v1/node /v1/node - 200",
-                "GET /v1/nodes /v1/nodes - 200",
-                "GET /v1/status /v1/status - 200",
-                "GET /v1/clusters /v1/clusters - 200",
-                "GET /v1/clusters/{alias} /v1/clusters/orders - 200",
-                "GET /v1/clusters/{alias} /v1/clusters/nosuch - 404",
-                "GET /v1/kv /v1/kv?prefix=mysql - 200",
-                "GET /v1/kv /v1/kv?store=internal - 200",
-                "GET /v1/kv /v1/kv?store=nosuch - 404",
-                "GET /v1/kv/{key} /v1/kv/plain/key - 200",
-                "GET /v1/kv/{key} /v1/kv/plain/nosuch - 404",
-                "GET /v1/failovers /v1/failovers - 200",
-                "GET /v1/members /v1/members - 200",
-                "GET /v1/pending /v1/pending - 200",
-                "GET /v1/epoch /v1/epoch - 200",
-                "GET /v1/snapshots/newest /v1/snapshots/newest - 200",
-                "PUT /v1/clusters/{alias} /v1/clusters/orders?wait=all {\"master\":\"db3:3306\"} 200",
-                "PUT /v1/clusters/{alias} /v1/clusters/orders {} 400",
-                "POST /v1/clusters/{alias}/failover /v1/clusters/orders/failover {\"master\":\"db4:1\",\"reason\":\"x\"} 200",
-                "POST /v1/clusters/{alias}/failover /v1/clusters/orders/failover {\"master\":\"db4:1\",\"expected\":\"db9:1\"} 409",
-                "POST /v1/clusters/{alias}/submit /v1/clusters/orders/submit - 200",
-                "POST /v1/submit /v1/submit - 200",
-                "PUT /v1/clusters/{alias}/watch /v1/clusters/orders/watch {\"servers\":[\"db4:1\",\"db5:1\"]} 200",
-                "GET /v1/clusters/{alias}/watch /v1/clusters/orders/watch - 200",
-                "GET /v1/clusters/{alias} /v1/clusters/orders - 200",
-                "PUT /v1/kv/{key} /v1/kv/plain/key {\"value\":\"2\"} 200",
-                "DELETE /v1/kv/{key} /v1/kv/plain/key - 200",
-                "POST /v1/leader /v1/leader {\"to\":\"dc2\"} 200",
-                "POST /v1/leader /v1/leader {\"to\":\"dc9\"} 404",
-                "POST /v1/snapshots /v1/snapshots - 200",
-                "POST /v1/reload /v1/reload - 200",
-                "POST /v1/members /v1/members {\"id\":\"dc9\",\"raft\":\"h:1\",\"http\":\"http://h:2\"} 200",
-                "PUT /v1/members/{id} /v1/members/dc2 {\"raft\":\"h:1\",\"http\":\"http://h:2\"} 200",
-                "DELETE /v1/members/{id} /v1/members/dc3 - 200",
-                "PUT /v1/epoch /v1/epoch {\"atLeast\":0} 400",
-                "POST /v1/stores/{store}/adopt /v1/stores/internal/adopt - 200",
-                "POST /v1/stores/{store}/adopt /v1/stores/nosuch/adopt - 404"
-            })
-    void when_the_leader_responds_then_the_response_matches_its_schema(
-            String method, String template, String path, String body, int status) {
-        check(trio.dc1, method, template, path, body == null ? "" : body, status);
+    private static Stream<JsonNode> objectSchemas(JsonNode node) {
+        boolean isObject = node.has("properties") || node.path("type").asText().equals("object");
+        return Stream.concat(
+                isObject ? Stream.of(node) : Stream.empty(), node.valueStream().flatMap(OpenApiTest::objectSchemas));
+    }
+
+    @Test
+    void when_an_operation_has_a_body_then_it_accepts_the_documented_fields_and_no_others() throws Exception {
+        List<Operation> withBody = OpenApi.OPERATIONS.stream()
+                .filter(each -> each.definition().has("requestBody"))
+                .toList();
+        try (TestNode node = TestNode.alone()) {
+            node.state.setMaster("a", "db1:1");
+            call(node, "PUT", "/v1/clusters/a/watch", "{'servers':['db1:1','db2:1']}", 200);
+            assertThat(withBody).isNotEmpty().allSatisfy(operation -> {
+                String path = operation.template().replaceAll("\\{\\w+}", "a");
+                String detail = call(node, operation.method(), path, "[]", 400)
+                        .path("detail")
+                        .asText();
+                assertThat(operation
+                                .definition()
+                                .at("/requestBody/content/application~1json/schema/properties")
+                                .fieldNames())
+                        .toIterable()
+                        .containsExactlyInAnyOrder(
+                                detail.replaceAll(".*\\[|]", "").split(", "));
+            });
+        }
+    }
+
+    @Test
+    void when_every_operation_is_called_then_its_response_matches_its_schema() throws Exception {
+        callGroup();
+        callMonitoringNode();
+
+        // the other two are not JSON
+        assertThat(OpenApi.OPERATIONS)
+                .filteredOn(each -> each.template().matches("/v1/(?!events|openapi).*"))
+                .extracting(Operation::toString)
+                .containsExactlyInAnyOrderElementsOf(succeeded);
+    }
+
+    private void callGroup() throws Exception {
+        try (Trio trio = new Trio().open()) {
+            TestNode node = trio.dc1;
+            Trio.takeDown(trio.dc2);
+            trio.setMaster("orders", "db1:1");
+            call(node, "PUT", "/v1/clusters/orders?wait=local&timeout=30s", "{'master':'db2:1'}", 200);
+            call(node, "POST", "/v1/clusters/orders/failover", "{'master':'db3:1','reason':'x'}", 200);
+            call(node, "POST", "/v1/clusters/orders/failover", "{'master':'db4:1','expected':'db9:1'}", 409);
+            call(node, "POST", "/v1/clusters/orders/submit", "", 200);
+            call(node, "POST", "/v1/submit", "", 200);
+            call(node, "PUT", "/v1/kv/plain/key", "{'value':'2'}", 200);
+            call(node, "POST", "/v1/tokens", "{'name':'ci','role':'write','clusters':['a*'],'expiresIn':'1d'}", 200);
+            trio.dc3.log.close();
+            for (String path : List.of(
+                    "nodes", "clusters", "kv", "kv?store=internal", "failovers", "members", "pending", "tokens")) {
+                assertThat(get(node, "/v1/" + path)).as(path).isNotEmpty();
+            }
+            for (String path : List.of(
+                    "node", "status", "clusters/orders", "kv/plain/key", "epoch?everywhere=true", "snapshots/newest")) {
+                get(node, "/v1/" + path);
+            }
+            for (String path : List.of("snapshots", "reload", "notify", "stores/internal/adopt")) {
+                call(node, "POST", "/v1/" + path, "", 200);
+            }
+            for (String path : List.of("tokens/ci", "kv/plain/key", "clusters/orders?deleteKeys=true", "members/dc3")) {
+                call(node, "DELETE", "/v1/" + path, "", 200);
+            }
+            call(node, "PUT", "/v1/epoch", "{'atLeast':2}", 200);
+            call(node, "POST", "/v1/members", "{'id':'dc9','raft':'h:1','http':'http://h:2'}", 200);
+            call(node, "PUT", "/v1/members/dc2", "{'raft':'h:3','http':'http://h:4'}", 200);
+            call(node, "POST", "/v1/leader", "{'to':'dc2'}", 200);
+        }
+    }
+
+    /** A switchover from the first server to the second, and then a failover. */
+    private void callMonitoringNode() throws Exception {
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true);
+                FakeDatabase three = new FakeDatabase(3, true);
+                TestNode node = TestNode.monitoring()) {
+            two.follow(one);
+            three.follow(one);
+            one.write();
+            node.state.setMaster("orders", one.address().toString());
+            String orders = "/v1/clusters/orders";
+            String servers = "'servers':['%s','%s','%s']".formatted(one.address(), two.address(), three.address());
+
+            assertThat(call(node, "POST", "/v1/discover", "{" + servers + "}", 200)
+                            .path("servers"))
+                    .hasSize(3);
+            call(
+                    node,
+                    "PUT",
+                    orders + "/watch",
+                    "{" + servers + ",'failover':true,'mayLose':'5s','prefer':['" + two.address() + "']}",
+                    200);
+            call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
+            call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
+            awaitWatch(node, "/next", two.address().toString());
+            call(node, "POST", orders + "/observe", "{'master':'" + one.address() + "'}", 200);
+            call(node, "POST", orders + "/switch", "{'check':true}", 200);
+            assertThat(call(node, "POST", orders + "/switch", "{'to':'db9:1'}", 409)
+                            .path("problems"))
+                    .isNotEmpty();
+            call(node, "POST", orders + "/switch", "{'to':'" + two.address() + "'}", 200);
+            awaitWatch(node, "/move/phase", "done");
+            awaitWatch(node, "/condition", "none");
+
+            two.down();
+            awaitWatch(node, "/condition", "master-gone");
+            assertThat(get(node, "/v1/status").path("problems")).isNotEmpty();
+            get(node, orders);
+            call(node, "POST", orders + "/switch", "{'masterIsOff':true}", 200);
+            assertThat(get(node, "/v1/failovers")).hasSize(2);
+            call(node, "DELETE", orders + "/watch", "", 200);
+        }
+    }
+
+    private void awaitWatch(TestNode node, String field, String value) {
+        await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
+                        get(node, "/v1/clusters/orders/watch").at(field).asText())
+                .isEqualTo(value));
     }
 
     @Test
     void when_quorum_or_stores_are_missing_then_the_responses_match_their_schemas() throws Exception {
-        try (TestNode alone = TestNode.alone()) {
-            alone.state.setMaster("orders", "db1:1");
-            check(alone, "PUT", "/v1/epoch", "/v1/epoch", "{\"atLeast\":2}", 200);
-            check(alone, "DELETE", "/v1/clusters/{alias}", "/v1/clusters/orders?deleteKeys=true", "", 200);
-            alone.log.loseLeader();
-            check(alone, "GET", "/v1/node", "/v1/node", "", 200);
-            check(alone, "GET", "/v1/status", "/v1/status", "", 200);
-            check(alone, "PUT", "/v1/clusters/{alias}", "/v1/clusters/x", "{\"master\":\"db1:1\"}", 503);
-            alone.log.becomeLeader();
-            alone.log.respondWith(new io.heliograph.raft.CommitOutcome.Unknown("timeout"));
-            check(alone, "PUT", "/v1/clusters/{alias}", "/v1/clusters/x", "{\"master\":\"db1:1\"}", 504);
-            alone.caughtUp = false;
-            check(alone, "GET", "/v1/clusters", "/v1/clusters", "", 503);
+        try (TestNode node = TestNode.alone()) {
+            Trio.takeDown(node);
+            node.delivery.open();
+            call(node, "PUT", "/v1/clusters/x?wait=local&timeout=100ms", "{'master':'db1:1'}", 202);
+            node.log.loseLeader();
+            get(node, "/v1/node");
+            get(node, "/v1/status");
+            call(node, "PUT", "/v1/clusters/y", "{'master':'db1:1'}", 503);
+            node.log.becomeLeader();
+            node.log.respondWith(new CommitOutcome.Unknown("timeout"));
+            call(node, "PUT", "/v1/clusters/y", "{'master':'db1:1'}", 504);
+            node.caughtUp = false;
+            call(node, "GET", "/v1/clusters", "", 503);
         }
-        try (TestNode slow = TestNode.alone()) {
-            Trio.takeDown(slow);
-            slow.delivery.open();
-            check(
-                    slow,
-                    "PUT",
-                    "/v1/clusters/{alias}",
-                    "/v1/clusters/x?wait=local&timeout=100ms",
-                    "{\"master\":\"db1:1\"}",
-                    202);
-        }
-    }
-
-    @Test
-    void when_the_document_has_a_reference_then_its_target_exists() {
-        TreeSet<String> missing = new TreeSet<>();
-        document.findValuesAsText("$ref").forEach(reference -> {
-            if (document.at(reference.substring(1)).isMissingNode()) {
-                missing.add(reference);
-            }
-        });
-        assertThat(missing).isEmpty();
-        assertThat(document.findValuesAsText("$ref")).hasSizeGreaterThan(50);
     }
 }

@@ -1,16 +1,10 @@
 package io.heliograph.daemon.group;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
-import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.heliograph.net.HostPort;
+import io.heliograph.daemon.json.Json;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,7 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
  * A question that every member answers, this node included. Questions and answers travel as JSON over the connections of the
@@ -44,25 +38,7 @@ public final class GroupQuery<Q, A> {
 
     private static final int THREADS = 8;
 
-    private static final JsonMapper JSON = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .addMixIn(HostPort.class, HostPortText.class)
-            .build();
-
     private static final ThreadPoolExecutor EXECUTOR = executor();
-
-    /** An address is text in JSON. */
-    private interface HostPortText {
-
-        @Override
-        @JsonValue
-        String toString();
-
-        @JsonCreator
-        static @Nullable HostPort parse(String unused) {
-            return null; // Jackson calls the method of HostPort
-        }
-    }
 
     private final ReplicatedLog log;
     private final String subject;
@@ -85,7 +61,7 @@ public final class GroupQuery<Q, A> {
         this.subject = "heliograph-" + name;
         this.answerType = answerType;
         this.own = own;
-        log.serve(subject, question -> answer(() -> read(question, questionType))
+        log.serve(subject, question -> answer(() -> Json.read(question, questionType))
                 .thenApplyAsync(GroupQuery::write, EXECUTOR));
     }
 
@@ -100,33 +76,13 @@ public final class GroupQuery<Q, A> {
         return executor;
     }
 
-    private interface Question<Q> {
-        Q get() throws IOException;
-    }
-
-    private CompletableFuture<A> answer(Question<Q> question) {
-        return CompletableFuture.supplyAsync(
-                        () -> {
-                            try {
-                                return own.apply(question.get());
-                            } catch (IOException e) {
-                                throw new UncheckedIOException(e);
-                            }
-                        },
-                        EXECUTOR)
+    private CompletableFuture<A> answer(Supplier<Q> question) {
+        return CompletableFuture.supplyAsync(() -> own.apply(question.get()), EXECUTOR)
                 .thenCompose(answer -> answer);
     }
 
-    private static <T> T read(byte[] json, Type<T> type) throws IOException {
-        return JSON.readValue(json, type);
-    }
-
     private static byte[] write(Object value) {
-        try {
-            return JSON.writeValueAsBytes(value);
-        } catch (JacksonException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Json.write(value).getBytes(StandardCharsets.UTF_8);
     }
 
     /** Asks one member. Fails without an answer in time. */
@@ -134,15 +90,7 @@ public final class GroupQuery<Q, A> {
         CompletableFuture<A> answer = member.equals(log.status().self())
                 ? answer(() -> question)
                 : log.ask(member, subject, write(question), timeout)
-                        .thenApplyAsync(
-                                json -> {
-                                    try {
-                                        return read(json, answerType);
-                                    } catch (IOException e) {
-                                        throw new UncheckedIOException(e);
-                                    }
-                                },
-                                EXECUTOR);
+                        .thenApplyAsync(json -> Json.read(json, answerType), EXECUTOR);
         return answer.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 

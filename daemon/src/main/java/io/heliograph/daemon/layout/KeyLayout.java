@@ -1,11 +1,13 @@
 package io.heliograph.daemon.layout;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.heliograph.command.Master;
+import io.heliograph.daemon.json.Json;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.MasterService;
+import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -33,9 +35,11 @@ public final class KeyLayout {
     public static final int MAX_KEYS = 32;
 
     private static final Map<String, String> CLASSIC_KEYS = classicKeys();
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private record Line(KeyTemplate key, ValueTemplate value) {}
+
+    /** Value of the JSON key. */
+    private record JsonValue(String master, Revision revision, @JsonInclude(NON_NULL) @Nullable Instant time) {}
 
     private final List<Line> lines;
     private final Optional<KeyTemplate> json;
@@ -188,17 +192,10 @@ public final class KeyLayout {
     }
 
     private static String json(WriteSet set, @Nullable Master master) {
-        ObjectNode object = JSON.createObjectNode()
-                .put("master", master == null ? "" : master.address().toString())
-                .put("revision", set.revision().value());
-        if (set.decidedAt() > 0) {
-            object.put("time", Instant.ofEpochMilli(set.decidedAt()).toString());
-        }
-        try {
-            return JSON.writeValueAsString(object);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write JSON", e);
-        }
+        return Json.write(new JsonValue(
+                master == null ? "" : master.address().toString(),
+                set.revision(),
+                set.decidedAt() > 0 ? Instant.ofEpochMilli(set.decidedAt()) : null));
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.notify;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.json.Json;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
@@ -54,7 +53,7 @@ public final class Notifier {
          * @throws RejectedException if it never accepts this event
          * @throws IOException if the event was not accepted; it is sent again later
          */
-        void accept(ObjectNode event) throws IOException;
+        void accept(Event event) throws IOException;
     }
 
     /** The receiver does not want an event. It gets the next one. */
@@ -143,18 +142,16 @@ public final class Notifier {
             for (Failover failover : news) {
                 Instant time = Instant.ofEpochMilli(failover.decidedAt());
                 if (Duration.between(time, now).compareTo(NEWS) < 0) {
-                    send(event("failover", new Subject(Subject.CLUSTER, failover.alias()))
-                            .put(
-                                    "text",
-                                    failover.alias() + ": the master is " + failover.to() + " now; before, it was "
-                                            + failover.from()
-                                            + (failover.reason().isEmpty() ? "" : " (" + failover.reason() + ")"))
-                            .put("from", failover.from().toString())
-                            .put("to", failover.to().toString())
-                            .put("by", failover.by())
-                            .put("reason", failover.reason())
-                            .put("revision", failover.revision().value())
-                            .put("time", time.toString()));
+                    String text = failover.alias() + ": the master is " + failover.to() + " now; before, it was "
+                            + failover.from() + (failover.reason().isEmpty() ? "" : " (" + failover.reason() + ")");
+                    Event.Details details = new Event.NewMaster(
+                            failover.from(),
+                            failover.to(),
+                            failover.by(),
+                            failover.reason(),
+                            failover.revision(),
+                            time);
+                    send(new Event("failover", failover.alias(), null, text, details));
                 }
                 newest = failover.revision().value();
             }
@@ -181,35 +178,24 @@ public final class Notifier {
             }
             if (!problem.condition().equals(told.getOrDefault(subject, NONE))
                     && Duration.between(last.since(), now).compareTo(LASTING) >= 0) {
-                send(event("condition", subject)
-                        .put(
-                                "text",
-                                (problem.equals(SOLVED)
-                                                ? subject.name() + ": " + problem.message()
-                                                : subject.sentence(problem.message()))
-                                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command()))
-                        .put("condition", problem.condition())
-                        .put("severity", problem.severity().text())
-                        .put("message", problem.message())
-                        .put("command", problem.command())
-                        .put("time", last.since().toString()));
+                String text = (problem.equals(SOLVED)
+                                ? subject.name() + ": " + problem.message()
+                                : subject.sentence(problem.message()))
+                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command());
+                send(Event.of("condition", subject, text, new Event.NewCondition(problem, last.since())));
                 told.put(subject, problem.condition());
             }
         }
         told.values().removeIf(NONE::equals);
     }
 
-    private void send(ObjectNode event) throws IOException {
+    private void send(Event event) throws IOException {
         try {
             receiver.accept(event);
             sent.accept(true);
         } catch (RejectedException e) {
-            LOG.warn("A notification was rejected, and is not repeated: {}: {}", e.getMessage(), event);
+            LOG.warn("A notification was rejected, and is not repeated: {}: {}", e.getMessage(), Json.write(event));
             sent.accept(false);
         }
-    }
-
-    private static ObjectNode event(String type, Subject subject) {
-        return JsonNodeFactory.instance.objectNode().put("event", type).put(subject.type(), subject.name());
     }
 }

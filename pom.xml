@@ -79,6 +79,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.4.2</archunit.version>
 
+    <asciidoctorj.version>3.0.1</asciidoctorj.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.15</nullaway.version>
     <spotless.version>2.46.1</spotless.version>

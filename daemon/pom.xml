@@ -147,7 +147,6 @@
             <configuration>
               <target>
                 <property name="share" value="${project.build.directory}/share"/>
-                <mkdir dir="${share}/man/man1"/>
                 <mkdir dir="${share}/bash-completion/completions"/>
                 <property name="main" value="io.heliograph.daemon.cli.Main"/>
                 <!-- the jar knows its version -->
@@ -158,10 +157,6 @@
                     <type type="file" xmlns="antlib:org.apache.tools.ant.types.resources.selectors"/>
                   </restrict>
                 </path>
-                <java classname="${main}" classpathref="packaged" fork="true" failonerror="true"
-                      output="${share}/man/man1/heliograph.1" logError="true">
-                  <arg value="man"/>
-                </java>
                 <java classname="${main}" classpathref="packaged" fork="true" failonerror="true"
                       output="${share}/bash-completion/completions/heliograph" logError="true">
                   <arg value="completion"/>
@@ -224,4 +219,65 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- For releases only: Asciidoctor runs on JRuby, which is a large download and starts slowly. -->
+    <profile>
+      <id>man</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <dependencies>
+              <dependency>
+                <groupId>info.picocli</groupId>
+                <artifactId>picocli-codegen</artifactId>
+                <version>${picocli.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>org.asciidoctor</groupId>
+                <artifactId>asciidoctorj</artifactId>
+                <version>${asciidoctorj.version}</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <id>manual-pages</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <property name="work" value="${project.build.directory}/man"/>
+                    <delete dir="${work}"/>
+                    <mkdir dir="${work}/classes"/>
+                    <path id="generator">
+                      <pathelement location="${work}/classes"/>
+                      <!-- the jar knows its version -->
+                      <pathelement location="${project.build.directory}/${project.build.finalName}.jar"/>
+                      <restrict>
+                        <path refid="maven.runtime.classpath"/>
+                        <type type="file" xmlns="antlib:org.apache.tools.ant.types.resources.selectors"/>
+                      </restrict>
+                      <path refid="maven.plugin.classpath"/>
+                    </path>
+                    <javac srcdir="src/man" destdir="${work}/classes" classpathref="generator" includeantruntime="false">
+                      <compilerarg value="-proc:none"/>
+                    </javac>
+                    <java classname="io.heliograph.daemon.cli.ManPages" classpathref="generator" fork="true" failonerror="true">
+                      <jvmarg line="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dfile.encoding=UTF-8"/>
+                      <arg file="src/man/sections.adoc"/>
+                      <arg file="${work}/asciidoc"/>
+                      <arg file="${project.build.directory}/share/man/man1"/>
+                    </java>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

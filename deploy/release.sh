@@ -70,7 +70,7 @@ build() {
   local old
   old="$(sed -n 's:.*<version>\(.*-SNAPSHOT\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
   sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/*/pom.xml
-  (cd "$1" && mvn -B -ntp -q -P '!lint' -Dmaven.test.skip=true -pl daemon -am package)
+  (cd "$1" && mvn -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true -pl daemon -am package)
 }
 
 # The files of the package and the image, in the directory $1.

@@ -82,6 +82,18 @@ await() {
   fail "'$*' did not succeed in 30 s"
 }
 master() { heliograph kv get mysql/master/orders; }
+# Reads the pages from the package: on minimal systems, dpkg does not install them.
+check_manual_pages() {
+  local pages="$work/unpacked/usr/share/man/man1" command text
+  dpkg-deb -x "$package" "$work/unpacked"
+  for command in $(heliograph --help | sed -n '/^Commands:/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p') cluster-list; do
+    [ -s "$pages/heliograph-$command.1.gz" ] || fail "there is no manual page heliograph-$command"
+  done
+  gzip -dc "$pages/heliograph.1.gz" >"$work/heliograph.1"
+  for text in '.TH "HELIOGRAPH" "1"' 'outcome unknown' HELIOGRAPH_TOKEN cli.yaml; do
+    grep -qF "$text" "$work/heliograph.1" || fail "the manual page heliograph(1) lacks '$text'"
+  done
+}
 
 say "installing the version before"
 install_package "$previous"
@@ -107,6 +119,7 @@ say "    the new version had its data after $((($(date +%s%N) - start) / 1000000
 HELIOGRAPH_CLI="$work/release/cli" /usr/bin/heliograph-publish orders 127.0.0.3:3306
 [ "$(master)" = 127.0.0.3:3306 ] || fail "the master is $(master) after heliograph-publish"
 [ -s /usr/lib/heliograph/cache/server.jsa ] || fail "there is no class archive"
+check_manual_pages
 grep -q edited /etc/default/heliograph || fail "the edited /etc/default/heliograph was replaced"
 "$(dirname "${BASH_SOURCE[0]}")/quickstart.sh" --check >"$work/quickstart.log" || fail "the quickstart failed"
 stop_server

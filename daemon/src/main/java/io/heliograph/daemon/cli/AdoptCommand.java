@@ -16,8 +16,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "adopt",
         description = {
-            "Adopt stores that hold newer revisions of an earlier group: raises the epoch of this group above theirs,",
-            "and rewrites all keys. Also takes ownership of this node's stores that belong to another group."
+            "Adopt stores that hold newer revisions of an earlier group.",
+            "Raises the epoch of this group above theirs, and rewrites all keys.",
+            "Also takes ownership of this node's stores that belong to another group."
         })
 final class AdoptCommand extends ClientCommand {
 

@@ -30,8 +30,7 @@ final class CommandRegistry {
             "token",
             "check-config",
             "import-config",
-            "completion",
-            "man");
+            "completion");
 
     private CommandRegistry() {}
 
@@ -68,7 +67,6 @@ final class CommandRegistry {
             case "check-config" -> new CheckConfigCommand();
             case "import-config" -> new ImportConfigCommand();
             case "completion" -> new CompletionCommand();
-            case "man" -> new ManCommand();
             default -> throw new IllegalArgumentException(name);
         };
     }

@@ -80,23 +80,18 @@ class StartScriptIT {
         Process process = new ProcessBuilder(
                         "bash",
                         "-c",
-                        "set -o pipefail; \"$0\" man | head -n 1",
+                        "set -o pipefail; \"$0\" completion bash | head -n 1",
                         Distribution.script().toString())
                 .redirectErrorStream(true)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(output).startsWith(".TH HELIOGRAPH").hasLineCount(1);
+        assertThat(output).startsWith("#!/usr/bin/env bash").hasLineCount(1);
         assertThat(process.waitFor()).isZero();
     }
 
     @Test
-    void when_it_is_installed_then_manual_page_and_completions_match_the_version() throws Exception {
+    void when_it_is_installed_then_the_completions_match_the_version() throws Exception {
         Path share = Distribution.script().resolveSibling("../share").normalize();
-        String version = Distribution.cli(List.of("--version")).stdout().strip();
-        assertThat(share.resolve("man/man1/heliograph.1"))
-                .content()
-                .startsWith(".TH HELIOGRAPH 1 \"\" \"" + version.replace("-", "\\-") + "\" ")
-                .isEqualTo(Distribution.cli(List.of("man")).stdout());
         assertThat(share.resolve("bash-completion/completions/heliograph"))
                 .content()
                 .isEqualTo(Distribution.cli(List.of("completion", "bash")).stdout());

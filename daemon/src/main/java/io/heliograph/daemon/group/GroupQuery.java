@@ -1,10 +1,16 @@
 package io.heliograph.daemon.group;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.type.TypeReference;
-import io.heliograph.daemon.json.Json;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
-import java.nio.charset.StandardCharsets;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -16,7 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A question that every member answers, this node included. Questions and answers travel as JSON over the connections of the
@@ -38,7 +44,25 @@ public final class GroupQuery<Q, A> {
 
     private static final int THREADS = 8;
 
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .addMixIn(HostPort.class, HostPortText.class)
+            .build();
+
     private static final ThreadPoolExecutor EXECUTOR = executor();
+
+    /** An address is text in JSON. */
+    private interface HostPortText {
+
+        @Override
+        @JsonValue
+        String toString();
+
+        @JsonCreator
+        static @Nullable HostPort parse(String unused) {
+            return null; // Jackson calls the method of HostPort
+        }
+    }
 
     private final ReplicatedLog log;
     private final String subject;
@@ -61,7 +85,7 @@ public final class GroupQuery<Q, A> {
         this.subject = "heliograph-" + name;
         this.answerType = answerType;
         this.own = own;
-        log.serve(subject, question -> answer(() -> Json.read(question, questionType))
+        log.serve(subject, question -> answer(() -> read(question, questionType))
                 .thenApplyAsync(GroupQuery::write, EXECUTOR));
     }
 
@@ -76,13 +100,33 @@ public final class GroupQuery<Q, A> {
         return executor;
     }
 
-    private CompletableFuture<A> answer(Supplier<Q> question) {
-        return CompletableFuture.supplyAsync(() -> own.apply(question.get()), EXECUTOR)
+    private interface Question<Q> {
+        Q get() throws IOException;
+    }
+
+    private CompletableFuture<A> answer(Question<Q> question) {
+        return CompletableFuture.supplyAsync(
+                        () -> {
+                            try {
+                                return own.apply(question.get());
+                            } catch (IOException e) {
+                                throw new UncheckedIOException(e);
+                            }
+                        },
+                        EXECUTOR)
                 .thenCompose(answer -> answer);
     }
 
+    private static <T> T read(byte[] json, Type<T> type) throws IOException {
+        return JSON.readValue(json, type);
+    }
+
     private static byte[] write(Object value) {
-        return Json.write(value).getBytes(StandardCharsets.UTF_8);
+        try {
+            return JSON.writeValueAsBytes(value);
+        } catch (JacksonException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Asks one member. Fails without an answer in time. */
@@ -90,7 +134,15 @@ public final class GroupQuery<Q, A> {
         CompletableFuture<A> answer = member.equals(log.status().self())
                 ? answer(() -> question)
                 : log.ask(member, subject, write(question), timeout)
-                        .thenApplyAsync(json -> Json.read(json, answerType), EXECUTOR);
+                        .thenApplyAsync(
+                                json -> {
+                                    try {
+                                        return read(json, answerType);
+                                    } catch (IOException e) {
+                                        throw new UncheckedIOException(e);
+                                    }
+                                },
+                                EXECUTOR);
         return answer.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -1,13 +1,11 @@
 package io.heliograph.daemon.layout;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Master;
-import io.heliograph.daemon.json.Json;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.MasterService;
-import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,11 +33,9 @@ public final class KeyLayout {
     public static final int MAX_KEYS = 32;
 
     private static final Map<String, String> CLASSIC_KEYS = classicKeys();
+    private static final ObjectMapper JSON = new ObjectMapper();
 
     private record Line(KeyTemplate key, ValueTemplate value) {}
-
-    /** Value of the JSON key. */
-    private record JsonValue(String master, Revision revision, @JsonInclude(NON_NULL) @Nullable Instant time) {}
 
     private final List<Line> lines;
     private final Optional<KeyTemplate> json;
@@ -192,10 +188,17 @@ public final class KeyLayout {
     }
 
     private static String json(WriteSet set, @Nullable Master master) {
-        return Json.write(new JsonValue(
-                master == null ? "" : master.address().toString(),
-                set.revision(),
-                set.decidedAt() > 0 ? Instant.ofEpochMilli(set.decidedAt()) : null));
+        ObjectNode object = JSON.createObjectNode()
+                .put("master", master == null ? "" : master.address().toString())
+                .put("revision", set.revision().value());
+        if (set.decidedAt() > 0) {
+            object.put("time", Instant.ofEpochMilli(set.decidedAt()).toString());
+        }
+        try {
+            return JSON.writeValueAsString(object);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("cannot write JSON", e);
+        }
     }
 
     @Override

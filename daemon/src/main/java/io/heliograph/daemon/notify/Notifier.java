@@ -1,6 +1,7 @@
 package io.heliograph.daemon.notify;
 
-import io.heliograph.daemon.json.Json;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
@@ -53,7 +54,7 @@ public final class Notifier {
          * @throws RejectedException if it never accepts this event
          * @throws IOException if the event was not accepted; it is sent again later
          */
-        void accept(Event event) throws IOException;
+        void accept(ObjectNode event) throws IOException;
     }
 
     /** The receiver does not want an event. It gets the next one. */
@@ -142,16 +143,18 @@ public final class Notifier {
             for (Failover failover : news) {
                 Instant time = Instant.ofEpochMilli(failover.decidedAt());
                 if (Duration.between(time, now).compareTo(NEWS) < 0) {
-                    String text = failover.alias() + ": the master is " + failover.to() + " now; before, it was "
-                            + failover.from() + (failover.reason().isEmpty() ? "" : " (" + failover.reason() + ")");
-                    Event.Details details = new Event.NewMaster(
-                            failover.from(),
-                            failover.to(),
-                            failover.by(),
-                            failover.reason(),
-                            failover.revision(),
-                            time);
-                    send(new Event("failover", failover.alias(), null, text, details));
+                    send(event("failover", new Subject(Subject.CLUSTER, failover.alias()))
+                            .put(
+                                    "text",
+                                    failover.alias() + ": the master is " + failover.to() + " now; before, it was "
+                                            + failover.from()
+                                            + (failover.reason().isEmpty() ? "" : " (" + failover.reason() + ")"))
+                            .put("from", failover.from().toString())
+                            .put("to", failover.to().toString())
+                            .put("by", failover.by())
+                            .put("reason", failover.reason())
+                            .put("revision", failover.revision().value())
+                            .put("time", time.toString()));
                 }
                 newest = failover.revision().value();
             }
@@ -178,24 +181,35 @@ public final class Notifier {
             }
             if (!problem.condition().equals(told.getOrDefault(subject, NONE))
                     && Duration.between(last.since(), now).compareTo(LASTING) >= 0) {
-                String text = (problem.equals(SOLVED)
-                                ? subject.name() + ": " + problem.message()
-                                : subject.sentence(problem.message()))
-                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command());
-                send(Event.of("condition", subject, text, new Event.NewCondition(problem, last.since())));
+                send(event("condition", subject)
+                        .put(
+                                "text",
+                                (problem.equals(SOLVED)
+                                                ? subject.name() + ": " + problem.message()
+                                                : subject.sentence(problem.message()))
+                                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command()))
+                        .put("condition", problem.condition())
+                        .put("severity", problem.severity().text())
+                        .put("message", problem.message())
+                        .put("command", problem.command())
+                        .put("time", last.since().toString()));
                 told.put(subject, problem.condition());
             }
         }
         told.values().removeIf(NONE::equals);
     }
 
-    private void send(Event event) throws IOException {
+    private void send(ObjectNode event) throws IOException {
         try {
             receiver.accept(event);
             sent.accept(true);
         } catch (RejectedException e) {
-            LOG.warn("A notification was rejected, and is not repeated: {}: {}", e.getMessage(), Json.write(event));
+            LOG.warn("A notification was rejected, and is not repeated: {}: {}", e.getMessage(), event);
             sent.accept(false);
         }
+    }
+
+    private static ObjectNode event(String type, Subject subject) {
+        return JsonNodeFactory.instance.objectNode().put("event", type).put(subject.type(), subject.name());
     }
 }

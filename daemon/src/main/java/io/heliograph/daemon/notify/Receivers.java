@@ -1,15 +1,9 @@
 package io.heliograph.daemon.notify;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
-import io.heliograph.daemon.json.Json;
-import io.heliograph.daemon.topology.Condition.Severity;
 import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -46,43 +40,6 @@ public final class Receivers {
 
     private static final String VARIABLE = "HELIOGRAPH_EVENT_";
 
-    private record Slack(String text) {}
-
-    private record Teams(String type, List<Attachment> attachments) {
-
-        private record Attachment(String contentType, Card content) {}
-
-        private record Card(@JsonProperty("$schema") String schema, String type, String version, List<Block> body) {}
-
-        private record Block(String type, String text, boolean wrap) {}
-
-        static Teams of(String text) {
-            Card card = new Card(
-                    "http://adaptivecards.io/schemas/adaptive-card.json",
-                    "AdaptiveCard",
-                    "1.4",
-                    List.of(new Block("TextBlock", text, true)));
-            return new Teams("message", List.of(new Attachment("application/vnd.microsoft.card.adaptive", card)));
-        }
-    }
-
-    /** PagerDuty's Events API v2. */
-    @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
-    private record PagerDuty(
-            String routingKey, String eventAction, String dedupKey, @JsonInclude(NON_NULL) @Nullable Payload payload) {
-
-        private record Payload(String summary, String source, Severity severity) {}
-
-        static PagerDuty of(Event event, Severity severity, String routingKey) {
-            String subject = Objects.requireNonNullElse(event.cluster(), event.node());
-            String key = "heliograph/" + (event.node() == null ? "" : "node/") + subject;
-            String summary = event.text().substring(0, Math.min(event.text().length(), MAX_SUMMARY));
-            return severity == Severity.OK
-                    ? new PagerDuty(routingKey, "resolve", key, null)
-                    : new PagerDuty(routingKey, "trigger", key, new Payload(summary, subject, severity));
-        }
-    }
-
     private Receivers() {}
 
     /** A receiver that is down does not delay the other one. */
@@ -97,7 +54,7 @@ public final class Receivers {
             HttpClient http = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
             SecretFile secret = secret(settings);
             receivers.add(event -> {
-                Record body = body(settings.form(), event, secret);
+                ObjectNode body = body(settings.form(), event, secret);
                 if (body != null) {
                     post(http, url, body, settings.form() == NotificationForm.PAGERDUTY ? null : secret);
                 }
@@ -116,15 +73,47 @@ public final class Receivers {
     }
 
     /** What the receiver understands; null for an event that it does not need. */
-    static @Nullable Record body(NotificationForm form, Event event, @Nullable SecretFile secret) {
-        Severity severity = event.details().severity();
+    static @Nullable ObjectNode body(NotificationForm form, ObjectNode event, @Nullable SecretFile secret) {
+        String text = event.path("text").asText();
+        String severity = event.path("severity").asText();
+        String subject = event.path("cluster").asText(event.path("node").asText());
+        ObjectNode body = JsonNodeFactory.instance.objectNode();
         return switch (form) {
             case EVENT -> event;
-            case SLACK -> new Slack(event.text());
-            case TEAMS -> Teams.of(event.text());
-            case PAGERDUTY -> severity == null
-                    ? null
-                    : PagerDuty.of(event, severity, secret == null ? "" : secret.get());
+            case SLACK -> body.put("text", text);
+            case TEAMS -> {
+                ObjectNode card = body.put("type", "message")
+                        .putArray("attachments")
+                        .addObject()
+                        .put("contentType", "application/vnd.microsoft.card.adaptive")
+                        .putObject("content")
+                        .put("$schema", "http://adaptivecards.io/schemas/adaptive-card.json")
+                        .put("type", "AdaptiveCard")
+                        .put("version", "1.4");
+                card.putArray("body")
+                        .addObject()
+                        .put("type", "TextBlock")
+                        .put("text", text)
+                        .put("wrap", true);
+                yield body;
+            }
+            case PAGERDUTY -> {
+                // a failover needs nobody: there is nothing to resolve
+                if (severity.isEmpty()) {
+                    yield null;
+                }
+                boolean isOver = severity.equals("ok");
+                body.put("routing_key", secret == null ? "" : secret.get())
+                        .put("event_action", isOver ? "resolve" : "trigger")
+                        .put("dedup_key", "heliograph/" + (event.has("node") ? "node/" : "") + subject);
+                if (!isOver) {
+                    body.putObject("payload")
+                            .put("summary", text.substring(0, Math.min(text.length(), MAX_SUMMARY)))
+                            .put("source", subject)
+                            .put("severity", severity);
+                }
+                yield body;
+            }
         };
     }
 
@@ -140,9 +129,15 @@ public final class Receivers {
             boolean isProgram = settings.command() != null && each.equals(receivers.get(0));
             String problem = "";
             try {
-                for (Severity severity : List.of(Severity.WARNING, Severity.OK)) {
-                    String text = "Heliograph: this is a test" + (severity == Severity.OK ? ", which has ended" : "");
-                    each.accept(new Event("test", "test", null, text, new Event.Test(severity)));
+                for (String severity : List.of("warning", "ok")) {
+                    each.accept(JsonNodeFactory.instance
+                            .objectNode()
+                            .put("event", "test")
+                            .put("cluster", "test")
+                            .put(
+                                    "text",
+                                    "Heliograph: this is a test" + (severity.equals("ok") ? ", which has ended" : ""))
+                            .put("severity", severity));
                 }
             } catch (IOException e) {
                 problem = String.valueOf(e.getMessage());
@@ -152,17 +147,17 @@ public final class Receivers {
         return results;
     }
 
-    private static void run(Path command, Event event) throws IOException {
+    private static void run(Path command, ObjectNode event) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command.toString())
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD);
-        Json.MAPPER.valueToTree(event).properties().forEach(field -> builder.environment()
+        event.properties().forEach(field -> builder.environment()
                 .put(
                         VARIABLE + field.getKey().toUpperCase(Locale.ROOT),
                         field.getValue().asText().replace("\0", "")));
         Process process = builder.start();
         try (OutputStream input = process.getOutputStream()) {
-            input.write((Json.write(event) + "\n").getBytes(StandardCharsets.UTF_8));
+            input.write((event + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             // a program need not read it
         }
@@ -181,11 +176,12 @@ public final class Receivers {
         }
     }
 
-    private static void post(HttpClient http, URI url, Record body, @Nullable SecretFile secret) throws IOException {
+    private static void post(HttpClient http, URI url, ObjectNode event, @Nullable SecretFile secret)
+            throws IOException {
         HttpRequest.Builder builder = HttpRequest.newBuilder(url)
                 .timeout(TIMEOUT)
                 .header("Content-Type", "application/json")
-                .POST(HttpRequest.BodyPublishers.ofString(Json.write(body)));
+                .POST(HttpRequest.BodyPublishers.ofString(event.toString()));
         if (secret != null) {
             builder.header("Authorization", "Bearer " + secret.get());
         }

@@ -42,7 +42,6 @@ public record Observation(
         /** It responded, but not with its role, for example "too many connections". */
         UNCLEAR,
         /** Too few nodes asked it lately. */
-        @JsonProperty("not_asked")
         NOT_ASKED
     }
 

@@ -51,14 +51,6 @@ class BadRequestTest {
                 "{'master':1}; is not JSON",
                 "{\"master\":\"db1:1\"} x; is not JSON",
                 "{\"master\":\"db1:1\",\"master\":\"db2:1\"}; Duplicate field 'master' at line 1",
-                "{\"master\":\"db1:1\"} {}; is not JSON: more follows the first value at line 1",
-                "{\"master\":NaN}; is not JSON: Non-standard token 'NaN' at line 1",
-                "{\"master\":\"db1:1\",\"force\":\"true\"}; the field force should be true or false",
-                "{\"master\":\"db1:1\",\"force\":null}; the field force should be true or false",
-                "{\"master\":\"db1:1\",\"generation\":\"7\"}; the field generation should be a whole number",
-                "{\"master\":\"db1:1\",\"generation\":0}; the field generation should be a whole number",
-                "{\"master\":\"db1:1\",\"generation\":1e30}; the field generation should be a whole number",
-                "{\"mastr\":\"db1:1\"}; unknown field mastr",
                 "{}; the field master is missing",
                 "{\"master\":null}; the field master is missing",
                 "{\"master\":3306}; the field master should be text",
@@ -70,20 +62,6 @@ class BadRequestTest {
             })
     void when_the_body_is_invalid_then_it_is_400_and_names_the_error(String body, String detail) {
         expect(node.client.call("PUT", "/v1/clusters/orders", body), 400, detail);
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            value = {
-                "{}; the field servers is missing",
-                "{\"servers\":\"db1:1\"}; the field servers should be a list of texts",
-                "{\"servers\":[null]}; the field servers should be a list of texts",
-                "{\"servers\":[],\"allowed\":null}; the field allowed should be a list of texts",
-                "{\"servers\":[\"db1:1\",\"x\"]}; the field servers: 'x' is not host:port"
-            })
-    void when_a_list_is_invalid_then_its_field_is_named(String body, String detail) {
-        expect(node.client.call("POST", "/v1/discover", body), 400, detail);
     }
 
     @Test

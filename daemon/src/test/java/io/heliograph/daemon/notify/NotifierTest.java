@@ -3,13 +3,13 @@ package io.heliograph.daemon.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.http.TestNode;
-import io.heliograph.daemon.json.Json;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.topology.Condition;
@@ -29,7 +29,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -49,7 +48,7 @@ class NotifierTest {
     private final FakeClock clock = new FakeClock();
     private final List<String> received = new ArrayList<>();
     private final List<Boolean> results = new ArrayList<>();
-    private final List<Event> events = new ArrayList<>();
+    private final List<ObjectNode> events = new ArrayList<>();
     private Map<String, Status> conditions = Map.of();
     private Map<Subject, Problem> ofNodes = Map.of();
     private Problems problems;
@@ -70,20 +69,14 @@ class NotifierTest {
         node.close();
     }
 
-    private static ObjectNode json(Record value) {
-        return Json.MAPPER.valueToTree(value);
-    }
-
     private Notifier notifier() {
         return notifier(new ConcurrentHashMap<>(), event -> {
             if (isDown) {
                 throw new IOException("connection refused");
             }
             events.add(event);
-            received.add(Objects.requireNonNullElse(event.cluster(), event.node()) + " "
-                    + json(event)
-                            .path("to")
-                            .asText(json(event).path("condition").asText()));
+            received.add(event.path("cluster").asText(event.path("node").asText()) + " "
+                    + event.path("to").asText(event.path("condition").asText()));
         });
     }
 
@@ -144,7 +137,7 @@ class NotifierTest {
         List<String> program = new ArrayList<>();
         isDown = true;
         List<Notifier> both = List.of(
-                notifier(accepted, event -> program.add(json(event).path("to").asText())), notifier(accepted, event -> {
+                notifier(accepted, event -> program.add(event.path("to").asText())), notifier(accepted, event -> {
                     throw new IOException("connection refused");
                 }));
         failOver("a", 1);
@@ -165,10 +158,10 @@ class NotifierTest {
     @Test
     void when_a_receiver_rejects_an_event_then_it_gets_the_next_one() {
         notifier = notifier(new ConcurrentHashMap<>(), event -> {
-            if (json(event).path("to").asText().equals("127.0.0.2:1")) {
+            if (event.path("to").asText().equals("127.0.0.2:1")) {
                 throw new Notifier.RejectedException("status 400");
             }
-            received.add(json(event).path("to").asText());
+            received.add(event.path("to").asText());
         });
         failOver("a", 1);
         failOver("a", 2);
@@ -188,23 +181,23 @@ class NotifierTest {
         failOver("a", 1);
         failOver("a", 2);
         rounds(1);
-        String sentence = events.get(0).text();
+        String sentence = events.get(0).path("text").asText();
         assertThat(sentence).isEqualTo("a: " + GONE.message() + ". Run: " + GONE.command("a"));
-        assertThat(events.get(1).text()).isEqualTo("a: all is well again");
-        assertThat(events.get(2).text()).isEqualTo("a: the master is 127.0.0.2:1 now; before, it was 127.0.0.1:1");
-        assertThat(json(Receivers.body(NotificationForm.SLACK, events.get(0), null))
-                        .toString())
+        assertThat(events.get(1).path("text").asText()).isEqualTo("a: all is well again");
+        assertThat(events.get(2).path("text").asText())
+                .isEqualTo("a: the master is 127.0.0.2:1 now; before, it was 127.0.0.1:1");
+        assertThat(Receivers.body(NotificationForm.SLACK, events.get(0), null).toString())
                 .isEqualTo("{\"text\":\"" + sentence + "\"}");
-        assertThat(json(Receivers.body(NotificationForm.TEAMS, events.get(0), null))
+        assertThat(Receivers.body(NotificationForm.TEAMS, events.get(0), null)
                         .at("/attachments/0/content/body/0/text")
                         .asText())
                 .isEqualTo(sentence);
         Path key = Files.writeString(directory.resolve("key"), "0123456789abcdef0123456789abcdef\n");
-        ObjectNode alert = json(Receivers.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key)));
+        ObjectNode alert = Receivers.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
         assertThat(alert.path("routing_key").asText()).hasSize(32);
         assertThat(alert.path("event_action").asText()).isEqualTo("trigger");
         assertThat(alert.at("/payload/severity").asText()).isEqualTo("critical");
-        ObjectNode end = json(Receivers.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key)));
+        ObjectNode end = Receivers.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key));
         assertThat(end.path("event_action").asText()).isEqualTo("resolve");
         assertThat(end.path("dedup_key")).isEqualTo(alert.path("dedup_key"));
         assertThat(Receivers.body(NotificationForm.PAGERDUTY, events.get(2), SecretFile.open(key)))
@@ -231,15 +224,11 @@ class NotifierTest {
         rounds(30);
         conditions = Map.of();
         rounds(30);
+        assertThat(events).extracting(event -> event.path("severity").asText()).containsExactly("critical", "ok");
         assertThat(events)
-                .extracting(event -> json(event).path("severity").asText())
-                .containsExactly("critical", "ok");
-        assertThat(events)
-                .extracting(event -> json(event).path("message").asText())
+                .extracting(event -> event.path("message").asText())
                 .containsExactly(GONE.message(), "all is well again");
-        assertThat(events)
-                .extracting(event -> json(event).path("command").asText())
-                .containsExactly(GONE.command("a"), "");
+        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(GONE.command("a"), "");
     }
 
     /** A cluster can have the name of a node. */
@@ -249,9 +238,9 @@ class NotifierTest {
         ofNodes = Map.of(new Subject("node", "a"), DOWN);
         rounds(30);
         assertThat(received).containsExactlyInAnyOrder("a master-gone", "a down");
-        assertThat(events).extracting(Event::text).contains("a is down: refused");
+        assertThat(events).extracting(event -> event.path("text").asText()).contains("a is down: refused");
         assertThat(events)
-                .extracting(event -> json(Receivers.body(NotificationForm.PAGERDUTY, event, null))
+                .extracting(event -> Receivers.body(NotificationForm.PAGERDUTY, event, null)
                         .path("dedup_key")
                         .asText())
                 .doesNotHaveDuplicates();
@@ -315,18 +304,16 @@ class NotifierTest {
         });
         server.start();
         try {
-            Event event = new Event("test", "$(touch /tmp/never) a", null, "a", new Event.Test(Severity.OK));
-            String json =
-                    "{\"event\":\"test\",\"cluster\":\"$(touch /tmp/never) a\",\"text\":\"a\",\"severity\":\"ok\"}";
+            ObjectNode event = JsonNodeFactory.instance.objectNode().put("cluster", "$(touch /tmp/never) a");
             String url = "http://127.0.0.1:" + server.getAddress().getPort() + "/";
             List<Notifier.Receiver> receivers =
                     Receivers.of(new Notifications(program, url, NotificationForm.EVENT, null));
             receivers.get(0).accept(event);
-            assertThat(directory.resolve("in")).hasContent(json);
+            assertThat(directory.resolve("in")).hasContent(event.toString());
             assertThat(directory.resolve("name")).hasContent("$(touch /tmp/never) a");
             assertThat(received).isEmpty();
             receivers.get(1).accept(event);
-            assertThat(received).containsExactly(json);
+            assertThat(received).containsExactly(event.toString());
 
             status.set(500);
             assertThatThrownBy(() -> receivers.get(1).accept(event)).hasMessageContaining("status 500");

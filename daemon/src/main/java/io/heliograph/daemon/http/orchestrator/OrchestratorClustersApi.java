@@ -1,13 +1,15 @@
 package io.heliograph.daemon.http.orchestrator;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Move;
 import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.http.orchestrator.Instance.InstanceKey;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
-import io.heliograph.daemon.http.server.OrchestratorResponses.UpperCamelCase;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -25,8 +27,6 @@ import io.heliograph.net.HostPort;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,41 +52,6 @@ public final class OrchestratorClustersApi {
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
 
-    private record ClusterInfo(
-            String clusterName,
-            String clusterAlias,
-            String clusterDomain,
-            int countInstances,
-            int heuristicLag,
-            boolean hasAutomatedMasterRecovery,
-            boolean hasAutomatedIntermediateMasterRecovery)
-            implements UpperCamelCase {}
-
-    private record Recovery(
-            long id,
-            @JsonProperty("UID") String uid,
-            Analysis analysisEntry,
-            InstanceKey successorKey,
-            String successorAlias,
-            boolean isActive,
-            boolean isSuccessful,
-            boolean acknowledged,
-            String acknowledgedBy,
-            String acknowledgedComment,
-            Instant recoveryStartTimestamp,
-            Instant recoveryEndTimestamp)
-            implements UpperCamelCase {}
-
-    private record Analysis(
-            InstanceKey analyzedInstanceKey, ClusterDetails clusterDetails, String analysis, String commandHint)
-            implements UpperCamelCase {}
-
-    private record ClusterDetails(String clusterName, String clusterAlias) implements UpperCamelCase {}
-
-    private record KvPair(String key, String value) implements UpperCamelCase {}
-
-    private record Takeover(InstanceKey successorKey) implements UpperCamelCase {}
-
     private final Supplier<ReplicatedState> state;
     private final BooleanSupplier caughtUp;
     private final WriteService writes;
@@ -107,7 +72,7 @@ public final class OrchestratorClustersApi {
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/api/clusters", all(OrchestratorClustersApi::name))
+        router.add("GET", "/api/clusters", all(cluster -> TextNode.valueOf(name(cluster))))
                 .add("GET", "/api/clusters-info", all(this::info))
                 .add("GET", "/api/cluster-info/{hint}", one(this::info))
                 .add("GET", "/api/cluster-info/alias/{hint}", one(this::info))
@@ -127,7 +92,8 @@ public final class OrchestratorClustersApi {
                 .add("GET", "/api/check-global-recoveries", read(request -> {
                     boolean isPaused = state.get().pausedUntil() > System.currentTimeMillis();
                     String word = isPaused ? "disabled" : "enabled";
-                    return OrchestratorResponses.envelope(200, "OK", "Global recoveries " + word, word);
+                    return OrchestratorResponses.envelope(
+                            200, "OK", "Global recoveries " + word, TextNode.valueOf(word));
                 }))
                 .add(
                         "GET",
@@ -173,11 +139,11 @@ public final class OrchestratorClustersApi {
         };
     }
 
-    private Router.Handler all(Function<RegisteredCluster, ?> format) {
+    private Router.Handler all(Function<RegisteredCluster, JsonNode> format) {
         return read(request -> ApiResponse.list(state.get().clusters().all(), format));
     }
 
-    private Router.Handler one(Function<RegisteredCluster, ?> format) {
+    private Router.Handler one(Function<RegisteredCluster, JsonNode> format) {
         return read(request -> state.get()
                 .clusters()
                 .find(request.path("hint"))
@@ -190,17 +156,23 @@ public final class OrchestratorClustersApi {
         return cluster.master().address().toString();
     }
 
-    private ClusterInfo info(RegisteredCluster cluster) {
-        boolean isAutomatic = cluster.policy().isAutomatic();
-        return new ClusterInfo(
-                name(cluster), cluster.alias(), "", instances(cluster).size(), 0, isAutomatic, isAutomatic);
+    private ObjectNode info(RegisteredCluster cluster) {
+        return Json.object()
+                .put("ClusterName", name(cluster))
+                .put("ClusterAlias", cluster.alias())
+                .put("ClusterDomain", "")
+                .put("CountInstances", instances(cluster).size())
+                .put("HeuristicLag", 0)
+                .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic())
+                .put("HasAutomatedIntermediateMasterRecovery", cluster.policy().isAutomatic());
     }
 
-    private Collection<Instance> instances(RegisteredCluster cluster) {
-        return OrchestratorInstancesApi.servers(cluster, topology).values();
+    private ArrayNode instances(RegisteredCluster cluster) {
+        return Json.array()
+                .addAll(OrchestratorInstancesApi.servers(cluster, topology).values());
     }
 
-    private Instance instance(RegisteredCluster cluster) {
+    private ObjectNode instance(RegisteredCluster cluster) {
         return Objects.requireNonNull(OrchestratorInstancesApi.servers(cluster, topology)
                 .get(cluster.master().address()));
     }
@@ -210,7 +182,7 @@ public final class OrchestratorClustersApi {
         String alias = request.path("alias");
         long skip = (long) PAGE_SIZE * page(request.path("page"));
         List<Failover> all = state.get().failovers().all();
-        List<Recovery> list = new ArrayList<>();
+        ArrayNode list = Json.array();
         for (int i = all.size() - 1; i >= 0 && list.size() < PAGE_SIZE; i--) {
             Failover failover = all.get(i);
             if ((alias.isEmpty() || failover.alias().equals(alias)) && --skip < 0) {
@@ -229,31 +201,30 @@ public final class OrchestratorClustersApi {
         }
     }
 
-    private Recovery recovery(Failover failover) {
+    private ObjectNode recovery(Failover failover) {
         String name = state.get()
                 .clusters()
                 .get(failover.alias())
                 .map(OrchestratorClustersApi::name)
                 .orElse("");
-        Instant time = Instant.ofEpochMilli(failover.decidedAt());
-        Analysis analysis = new Analysis(
-                InstanceKey.of(failover.from()),
-                new ClusterDetails(name, failover.alias()),
-                "DeadMaster",
-                failover.reason());
-        return new Recovery(
-                failover.revision().index(),
-                failover.revision().toString(),
-                analysis,
-                InstanceKey.of(failover.to()),
-                "",
-                /* isActive= */ false,
-                /* isSuccessful= */ true,
-                /* acknowledged= */ true,
-                failover.by(),
-                failover.reason(),
-                time,
-                time);
+        String time = Instant.ofEpochMilli(failover.decidedAt()).toString();
+        ObjectNode recovery = Json.object()
+                .put("Id", failover.revision().index())
+                .put("UID", Long.toString(failover.revision().value()));
+        ObjectNode analysis = recovery.putObject("AnalysisEntry");
+        analysis.set("AnalyzedInstanceKey", OrchestratorInstancesApi.key(failover.from()));
+        analysis.set("ClusterDetails", Json.object().put("ClusterName", name).put("ClusterAlias", failover.alias()));
+        analysis.put("Analysis", "DeadMaster");
+        analysis.put("CommandHint", failover.reason());
+        recovery.set("SuccessorKey", OrchestratorInstancesApi.key(failover.to()));
+        return recovery.put("SuccessorAlias", "")
+                .put("IsActive", false)
+                .put("IsSuccessful", true)
+                .put("Acknowledged", true)
+                .put("AcknowledgedBy", failover.by())
+                .put("AcknowledgedComment", failover.reason())
+                .put("RecoveryStartTimestamp", time)
+                .put("RecoveryEndTimestamp", time);
     }
 
     private ApiResponse submitAll(ApiRequest request) {
@@ -276,9 +247,10 @@ public final class OrchestratorClustersApi {
 
     private static ApiResponse submitted(WriteOutcome outcome) {
         if (outcome instanceof WriteOutcome.Committed committed) {
-            List<KvPair> details = committed.entries().stream()
-                    .map(entry -> new KvPair(entry.key(), entry.value()))
-                    .toList();
+            ArrayNode details = Json.array();
+            committed.entries().forEach(entry -> details.addObject()
+                    .put("Key", entry.key())
+                    .put("Value", entry.value()));
             return OrchestratorResponses.envelope(200, "OK", "Submitted " + details.size() + " masters", details);
         }
         return OrchestratorResponses.notWritten(outcome);
@@ -353,13 +325,13 @@ public final class OrchestratorClustersApi {
                         200,
                         "OK",
                         "graceful-master-takeover: successor promoted",
-                        new Takeover(InstanceKey.of(move.to())));
+                        Json.object().set("SuccessorKey", OrchestratorInstancesApi.key(move.to())));
     }
 
     private ApiResponse pauseAll(ApiRequest request, Duration time, String message) {
         return written(
                 handler.commit(request, () -> writes.pause("", null, time)),
-                time.isZero() ? "enabled" : "disabled",
+                TextNode.valueOf(time.isZero() ? "enabled" : "disabled"),
                 message);
     }
 
@@ -387,7 +359,7 @@ public final class OrchestratorClustersApi {
         for (String alias : clusters) {
             last = written(
                     handler.commit(request, () -> writes.pause(alias, server, time)),
-                    InstanceKey.of(server),
+                    OrchestratorInstancesApi.key(server),
                     name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
         }
         return last;
@@ -403,13 +375,17 @@ public final class OrchestratorClustersApi {
                 .orElse("no cluster has the master " + server));
     }
 
-    private static ApiResponse written(WriteOutcome outcome, Object details, String message) {
+    private static ApiResponse written(WriteOutcome outcome, String hint, String message) {
+        return written(outcome, TextNode.valueOf(hint), message);
+    }
+
+    private static ApiResponse written(WriteOutcome outcome, JsonNode details, String message) {
         if (outcome instanceof WriteOutcome.Committed) {
             return OrchestratorResponses.envelope(200, "OK", message, details);
         }
         if (outcome instanceof WriteOutcome.Refused refused) {
             return refused.reason() == CommandResult.Reason.UNKNOWN_CLUSTER
-                    ? OrchestratorResponses.unknownCluster(details instanceof String hint ? hint : "")
+                    ? OrchestratorResponses.unknownCluster(details.asText())
                     : OrchestratorResponses.error(refused.message());
         }
         return OrchestratorResponses.notWritten(outcome);

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.http.orchestrator;
 
-import io.heliograph.daemon.http.orchestrator.Instance.InstanceKey;
-import io.heliograph.daemon.http.orchestrator.Instance.NullInt64;
-import io.heliograph.daemon.http.orchestrator.Instance.Probe;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
-import io.heliograph.daemon.http.server.OrchestratorResponses.UpperCamelCase;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.topology.Condition;
@@ -52,19 +52,6 @@ public final class OrchestratorInstancesApi {
             Condition.REPLICA_LATE, "replication_lag",
             Condition.REPLICA_DIFFERS, "errant_gtid");
 
-    private record Analysis(
-            InstanceKey analyzedInstanceKey,
-            ClusterDetails clusterDetails,
-            boolean isMaster,
-            String analysis,
-            String description,
-            int countReplicas,
-            List<String> structureAnalysis)
-            implements UpperCamelCase {}
-
-    private record ClusterDetails(HostPort clusterName, String clusterAlias, boolean hasAutomatedMasterRecovery)
-            implements UpperCamelCase {}
-
     private final Supplier<ReplicatedState> state;
     private final Topology topology;
 
@@ -77,15 +64,19 @@ public final class OrchestratorInstancesApi {
         router.add("GET", "/api/all-instances", request -> list((server, instance) -> true))
                 .add("GET", "/api/search", request -> search(request.query("s").orElse("")))
                 .add("GET", "/api/search/{hint}", request -> search(request.path("hint")))
-                .add("GET", "/api/problems", request -> list((server, instance) -> instance.hasProblem()))
+                .add("GET", "/api/problems", request -> list((server, instance) -> hasProblem(instance)))
                 .add(
                         "GET",
                         "/api/problems/{hint}",
                         request -> one(
                                 request,
                                 cluster -> ApiResponse.json(
-                                        200, instances(cluster, (server, instance) -> instance.hasProblem()))))
-                .add("GET", "/api/downtimed", request -> list((server, instance) -> instance.isDowntimed()))
+                                        200, instances(cluster, (server, instance) -> hasProblem(instance)))))
+                .add(
+                        "GET",
+                        "/api/downtimed",
+                        request -> list((server, instance) ->
+                                instance.path("IsDowntimed").asBoolean()))
                 .add("GET", "/api/instance/{host}/{port}", this::instance)
                 .add("GET", "/api/instance-replicas/{host}/{port}", this::replicas)
                 .add("GET", "/api/replication-analysis", request -> analysis(""))
@@ -110,21 +101,26 @@ public final class OrchestratorInstancesApi {
                 .findFirst());
     }
 
-    private ApiResponse list(BiPredicate<HostPort, Instance> filter) {
-        List<Instance> all = new ArrayList<>();
+    private ApiResponse list(BiPredicate<HostPort, ObjectNode> filter) {
+        ArrayNode all = Json.array();
         state.get().clusters().all().forEach(cluster -> all.addAll(instances(cluster, filter)));
         return ApiResponse.json(200, all);
     }
 
     private ApiResponse search(String text) {
         String wanted = text.toLowerCase(Locale.ROOT);
-        return list((server, instance) -> (server + " " + instance.suggestedClusterAlias())
+        return list((server, instance) -> (server + " "
+                        + instance.path("SuggestedClusterAlias").asText())
                 .toLowerCase(Locale.ROOT)
                 .contains(wanted));
     }
 
-    private List<Instance> instances(RegisteredCluster cluster, BiPredicate<HostPort, Instance> filter) {
-        List<Instance> list = new ArrayList<>();
+    private static boolean hasProblem(ObjectNode instance) {
+        return !instance.path("Problems").isEmpty();
+    }
+
+    private ArrayNode instances(RegisteredCluster cluster, BiPredicate<HostPort, ObjectNode> filter) {
+        ArrayNode list = Json.array();
         servers(cluster, topology).forEach((server, instance) -> {
             if (filter.test(server, instance)) {
                 list.add(instance);
@@ -150,20 +146,23 @@ public final class OrchestratorInstancesApi {
                         200,
                         instances(
                                 cluster,
-                                (server, instance) ->
-                                        name.equals(instance.masterKey().hostname() + ":"
-                                                + instance.masterKey().port()))))
+                                (server, instance) -> name.equals(instance.path("MasterKey")
+                                                .path("Hostname")
+                                                .asText() + ":"
+                                        + instance.path("MasterKey")
+                                                .path("Port")
+                                                .asText()))))
                 .orElseGet(() -> OrchestratorResponses.error("Cannot read instance: " + name));
     }
 
     /** The servers of a cluster, the master first. A cluster that is not observed has only its master. */
-    static Map<HostPort, Instance> servers(RegisteredCluster cluster, Topology topology) {
+    static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, Topology topology) {
         HostPort master = cluster.master().address();
         Map<HostPort, Observation> observed = topology.observer().report(cluster.alias());
         Successors successors = cluster.watch().isEmpty()
                 ? new Successors(List.of(), List.of())
                 : TopologyMonitor.successors(cluster, List.of(observed));
-        Map<HostPort, Instance> servers = new LinkedHashMap<>();
+        Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(observed.keySet());
         names.remove(master);
         names.add(0, master);
@@ -178,51 +177,60 @@ public final class OrchestratorInstancesApi {
     /**
      * @param observed null if the server is not observed
      */
-    private static Instance instance(
+    private static ObjectNode instance(
             RegisteredCluster cluster, HostPort server, @Nullable Observation observed, Condition condition) {
         HostPort source = observed == null || Observation.UNKNOWN.equals(observed.source()) ? null : observed.source();
-        return new Instance(
-                InstanceKey.of(server),
-                "",
-                source == null ? InstanceKey.NONE : InstanceKey.of(source),
-                cluster.master().address(),
-                cluster.alias(),
-                observed != null && observed.isSeen() && !observed.writable(),
-                observed == null ? null : probe(cluster, server, observed, condition));
-    }
-
-    private static Probe probe(RegisteredCluster cluster, HostPort server, Observation observed, Condition condition) {
+        ObjectNode instance = Json.object();
+        instance.set("Key", key(server));
+        instance.put("InstanceAlias", "");
+        instance.set(
+                "MasterKey", source == null ? Json.object().put("Hostname", "").put("Port", 0) : key(source));
+        instance.put("ClusterName", cluster.master().address().toString())
+                .put("SuggestedClusterAlias", cluster.alias())
+                .put("ReadOnly", observed != null && observed.isSeen() && !observed.writable());
+        if (observed == null) {
+            return instance;
+        }
         Source from = observed.server().sources().stream().findFirst().orElse(null);
         boolean isReceiving = from != null && from.isStarted() && observed.isConnected();
         boolean isApplying = from != null && from.isApplying();
         boolean hasIoError = from != null && !isReceiving;
         String error = from == null ? "" : from.error();
-        int seconds = observed.server().lagSeconds();
-        NullInt64 lag = new NullInt64(Math.max(seconds, 0), seconds >= 0);
+        instance.put("IsLastCheckValid", observed.isSeen())
+                .put("Version", observed.server().version())
+                .put("ReplicationIOThreadRuning", isReceiving)
+                .put("ReplicationSQLThreadRuning", isApplying)
+                .put("ReplicationIOThreadState", from == null ? -1 : isReceiving ? 1 : 0)
+                .put("ReplicationSQLThreadState", from == null ? -1 : isApplying ? 1 : 0)
+                .put("LastIOError", hasIoError ? error : "")
+                .put("LastSQLError", hasIoError ? "" : error);
+        int lag = observed.server().lagSeconds();
+        for (String name : List.of("SecondsBehindMaster", "SlaveLagSeconds", "ReplicationLagSeconds")) {
+            instance.set(name, number(Math.max(lag, 0), lag >= 0));
+        }
+        instance.set("SecondsSinceLastSeen", number(observed.ageMillis() / 1000, observed.isSeen()));
+        long until = cluster.wishes().pausedUntil(server);
+        instance.put("IsDowntimed", until > System.currentTimeMillis());
+        ArrayNode problems = instance.putArray("Problems");
         boolean isDeadMaster = server.equals(cluster.master().address()) && !observed.isSeen();
-        String problem = isDeadMaster ? "last_check_invalid" : PROBLEMS.get(condition);
-        return new Probe(
-                observed.isSeen(),
-                observed.server().version(),
-                isReceiving,
-                isApplying,
-                from == null ? -1 : isReceiving ? 1 : 0,
-                from == null ? -1 : isApplying ? 1 : 0,
-                hasIoError ? error : "",
-                hasIoError ? "" : error,
-                lag,
-                lag,
-                lag,
-                new NullInt64(observed.ageMillis() / 1000, observed.isSeen()),
-                cluster.wishes().pausedUntil(server) > System.currentTimeMillis(),
-                problem == null ? List.of() : List.of(problem));
+        Optional.ofNullable(isDeadMaster ? "last_check_invalid" : PROBLEMS.get(condition))
+                .ifPresent(problems::add);
+        return instance;
+    }
+
+    private static ObjectNode number(long value, boolean isValid) {
+        return Json.object().put("Int64", value).put("Valid", isValid);
+    }
+
+    static ObjectNode key(HostPort address) {
+        return Json.object().put("Hostname", address.host()).put("Port", address.port());
     }
 
     /**
      * @param hint a cluster; empty for all
      */
     private ApiResponse analysis(String hint) {
-        List<Analysis> list = new ArrayList<>();
+        ArrayNode list = Json.array();
         for (RegisteredCluster cluster : state.get().clusters().watched()) {
             TopologyMonitor.Status status =
                     topology.monitor().status(cluster.alias()).orElse(null);
@@ -233,11 +241,21 @@ public final class OrchestratorInstancesApi {
                 continue;
             }
             HostPort master = cluster.master().address();
-            ClusterDetails details =
-                    new ClusterDetails(master, cluster.alias(), cluster.policy().isAutomatic());
-            int replicas = cluster.watch().orElseThrow().servers().size() - 1;
-            list.add(new Analysis(
-                    InstanceKey.of(master), details, true, analysis, status.message(), replicas, List.of()));
+            ObjectNode entry = list.addObject();
+            entry.set("AnalyzedInstanceKey", key(master));
+            entry.set(
+                    "ClusterDetails",
+                    Json.object()
+                            .put("ClusterName", master.toString())
+                            .put("ClusterAlias", cluster.alias())
+                            .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic()));
+            entry.put("IsMaster", true)
+                    .put("Analysis", analysis)
+                    .put("Description", status.message())
+                    .put(
+                            "CountReplicas",
+                            cluster.watch().orElseThrow().servers().size() - 1)
+                    .putArray("StructureAnalysis");
         }
         return OrchestratorResponses.envelope(200, "OK", "Analysis", list);
     }
@@ -245,37 +263,38 @@ public final class OrchestratorInstancesApi {
     /** One line for each server, below its source. */
     private ApiResponse draw(RegisteredCluster cluster) {
         StringBuilder text = new StringBuilder();
-        Map<HostPort, Instance> servers = servers(cluster, topology);
+        Map<HostPort, ObjectNode> servers = servers(cluster, topology);
         draw(cluster.master().address(), "", servers, new ArrayList<>(), text);
         return OrchestratorResponses.envelope(
                 200,
                 "OK",
                 "Topology for cluster " + cluster.master().address(),
-                text.toString().stripTrailing());
+                TextNode.valueOf(text.toString().stripTrailing()));
     }
 
     private static void draw(
-            HostPort server, String indent, Map<HostPort, Instance> servers, List<HostPort> drawn, StringBuilder text) {
-        Instance instance = servers.get(server);
+            HostPort server,
+            String indent,
+            Map<HostPort, ObjectNode> servers,
+            List<HostPort> drawn,
+            StringBuilder text) {
+        ObjectNode instance = servers.get(server);
         if (instance == null || drawn.contains(server)) {
             return;
         }
         drawn.add(server);
-        Probe probe = instance.probe();
+        String problem = instance.path("Problems").path(0).asText("ok");
         text.append(indent)
                 .append(server)
                 .append(" [")
-                .append(probe == null ? 0 : probe.secondsBehindMaster().int64())
+                .append(instance.path("SecondsBehindMaster").path("Int64").asInt())
                 .append("s,")
-                .append(
-                        probe == null || probe.problems().isEmpty()
-                                ? "ok"
-                                : probe.problems().get(0))
+                .append(problem)
                 .append(',')
-                .append(probe == null ? "unknown" : probe.version())
-                .append(instance.readOnly() ? ",ro]\n" : ",rw]\n");
+                .append(instance.path("Version").asText("unknown"))
+                .append(instance.path("ReadOnly").asBoolean() ? ",ro]\n" : ",rw]\n");
         servers.forEach((other, each) -> {
-            if (each.masterKey().equals(InstanceKey.of(server))) {
+            if (each.path("MasterKey").equals(key(server))) {
                 draw(other, indent.isEmpty() ? "+ " : "  " + indent, servers, drawn, text);
             }
         });

@@ -1,13 +1,18 @@
 package io.heliograph.daemon.http.orchestrator;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
-import io.heliograph.daemon.http.server.OrchestratorResponses.UpperCamelCase;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.MembersApi;
@@ -40,37 +45,6 @@ public final class OrchestratorRaftApi {
     private static final long REACHABLE_MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private record ReachableMembers(List<GroupMember> members, long atNanos) {}
-
-    private record Health(
-            boolean healthy,
-            String hostname,
-            String token,
-            boolean isActiveNode,
-            Node activeNode,
-            @Nullable String error,
-            List<Node> availableNodes,
-            String raftLeader,
-            boolean isRaftLeader,
-            String raftLeaderURI,
-            String raftAdvertise,
-            List<String> raftHealthyMembers)
-            implements UpperCamelCase {}
-
-    /**
-     * @param appVersion empty for another node
-     */
-    private record Node(String hostname, String appVersion) implements UpperCamelCase {}
-
-    private record Status(
-            String raftBind,
-            String raftAdvertise,
-            String state,
-            boolean healthy,
-            boolean isPartOfQuorum,
-            String leader,
-            String leaderURI,
-            List<String> peers)
-            implements UpperCamelCase {}
 
     private final Configuration configuration;
     private final String self;
@@ -178,26 +152,30 @@ public final class OrchestratorRaftApi {
         });
     }
 
-    private Health healthDetails(List<GroupMember> responding) {
+    private ObjectNode healthDetails(List<GroupMember> responding) {
         RaftStatus status = log.status();
         Optional<GroupMember> leader = status.hasQuorum() ? log.leader() : Optional.empty();
         Optional<GroupMember> own = log.member(self);
-        boolean isLeader = status.isLeader() && status.hasQuorum();
-        return new Health(
-                status.hasQuorum(),
-                own.map(OrchestratorRaftApi::host).orElse(self),
-                "",
-                isLeader,
-                new Node(leader.map(OrchestratorRaftApi::host).orElse(""), status.isLeader() ? Version.TEXT : ""),
-                null,
-                responding.stream()
-                        .map(member -> new Node(host(member), member.id().equals(self) ? Version.TEXT : ""))
-                        .toList(),
-                leader.map(GroupMember::raft).orElse(""),
-                isLeader,
-                leader.map(GroupMember::http).orElse(""),
-                own.map(GroupMember::raft).orElse(""),
-                raftAddresses(responding));
+        ObjectNode details = Json.object()
+                .put("Healthy", status.hasQuorum())
+                .put("Hostname", own.map(OrchestratorRaftApi::host).orElse(self))
+                .put("Token", "")
+                .put("IsActiveNode", status.isLeader() && status.hasQuorum());
+        details.putObject("ActiveNode")
+                .put("Hostname", leader.map(OrchestratorRaftApi::host).orElse(""))
+                .put("AppVersion", status.isLeader() ? Version.TEXT : "");
+        details.putNull("Error");
+        ArrayNode available = details.putArray("AvailableNodes");
+        responding.forEach(member -> available
+                .addObject()
+                .put("Hostname", host(member))
+                .put("AppVersion", member.id().equals(self) ? Version.TEXT : ""));
+        details.put("RaftLeader", leader.map(GroupMember::raft).orElse(""))
+                .put("IsRaftLeader", status.isLeader() && status.hasQuorum())
+                .put("RaftLeaderURI", leader.map(GroupMember::http).orElse(""))
+                .put("RaftAdvertise", own.map(GroupMember::raft).orElse(""));
+        details.set("RaftHealthyMembers", raftAddresses(responding));
+        return details;
     }
 
     private static String host(GroupMember member) {
@@ -223,8 +201,8 @@ public final class OrchestratorRaftApi {
         };
     }
 
-    private static List<String> raftAddresses(List<GroupMember> members) {
-        return members.stream().map(GroupMember::raft).toList();
+    private static ArrayNode raftAddresses(List<GroupMember> members) {
+        return Json.array(members.stream().map(GroupMember::raft).toList());
     }
 
     private ApiResponse raftStatus() {
@@ -232,15 +210,17 @@ public final class OrchestratorRaftApi {
         String leader = leaderAddress();
         return ApiResponse.json(
                 200,
-                new Status(
-                        configuration.raft().listen(),
-                        log.member(self).map(GroupMember::raft).orElse(""),
-                        state(),
-                        healthy,
-                        healthy,
-                        leader,
-                        member(leader).map(GroupMember::http).orElse(""),
-                        raftAddresses(log.members())));
+                Json.object()
+                        .put("RaftBind", configuration.raft().listen())
+                        .put(
+                                "RaftAdvertise",
+                                log.member(self).map(GroupMember::raft).orElse(""))
+                        .put("State", state())
+                        .put("Healthy", healthy)
+                        .put("IsPartOfQuorum", healthy)
+                        .put("Leader", leader)
+                        .put("LeaderURI", member(leader).map(GroupMember::http).orElse(""))
+                        .set("Peers", raftAddresses(log.members())));
     }
 
     /**
@@ -269,7 +249,7 @@ public final class OrchestratorRaftApi {
 
     private ApiResponse transferLeadership(ApiRequest request) {
         String name = request.path("node");
-        return transferLeadership(member(name), "Asynchronously yielded", null, name);
+        return transferLeadership(member(name), "Asynchronously yielded", NullNode.getInstance(), name);
     }
 
     /** Transfers leadership to the first voter whose id or address contains the hint. */
@@ -279,11 +259,11 @@ public final class OrchestratorRaftApi {
                 .filter(GroupMember::voting)
                 .filter(each -> (each.id() + ' ' + each.raft() + ' ' + each.http()).contains(hint))
                 .findFirst();
-        return transferLeadership(member, "Asynchronously yielded by hint " + hint, hint, hint);
+        return transferLeadership(member, "Asynchronously yielded by hint " + hint, TextNode.valueOf(hint), hint);
     }
 
     private ApiResponse transferLeadership(
-            Optional<GroupMember> member, String message, @Nullable String details, String name) {
+            Optional<GroupMember> member, String message, JsonNode details, String name) {
         if (member.isEmpty() || !member.get().voting()) {
             return OrchestratorResponses.error("Cannot yield: no member with a vote is known as " + name);
         }

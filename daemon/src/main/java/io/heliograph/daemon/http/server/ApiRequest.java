@@ -113,15 +113,6 @@ public final class ApiRequest {
     }
 
     /**
-     * The JSON body as a record; {@link RequestBodies} has the rules.
-     *
-     * @throws HttpProblem 400 with the first error, and the name of its field
-     */
-    public <T extends Record> T body(Class<T> type) {
-        return RequestBodies.bind(body(), type);
-    }
-
-    /**
      * The body as text.
      *
      * @throws HttpProblem 400 when it is not UTF-8

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.json.Json;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -38,7 +38,7 @@ public record ApiResponse(
      *
      * @param format must not block
      */
-    public static <T> ApiResponse list(Collection<T> all, Function<T, ?> format) {
+    public static <T> ApiResponse list(Collection<T> all, Function<T, JsonNode> format) {
         Iterator<T> elements = all.iterator();
         Iterator<String> parts = new Iterator<>() {
             private String separator = "[";
@@ -53,7 +53,7 @@ public record ApiResponse(
             public String next() {
                 StringBuilder part = new StringBuilder();
                 while (part.length() < CHUNK && elements.hasNext()) {
-                    part.append(separator).append(Json.write(format.apply(elements.next())));
+                    part.append(separator).append(format.apply(elements.next()));
                     separator = ",";
                 }
                 isEnded = !elements.hasNext();
@@ -63,11 +63,8 @@ public record ApiResponse(
         return new ApiResponse(200, JSON, "", Map.of(), parts);
     }
 
-    /**
-     * @param body a record, list, map or text; see {@link Json}
-     */
-    public static ApiResponse json(int status, Object body) {
-        return new ApiResponse(status, JSON, Json.write(body));
+    public static ApiResponse json(int status, JsonNode body) {
+        return new ApiResponse(status, JSON, body.toString());
     }
 
     public static ApiResponse text(int status, String body) {

@@ -1,37 +1,28 @@
 package io.heliograph.daemon.http.server;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.annotation.JsonNaming;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.json.Json;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.masters.WriteOutcome;
-import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Responses of the orchestrator-compatible API: either a bare JSON string, or an envelope with Code, Message, Details.
  */
 public final class OrchestratorResponses {
 
-    /** Marks a record whose JSON fields begin with a capital letter, as orchestrator's do. */
-    @JsonNaming(PropertyNamingStrategies.UpperCamelCaseStrategy.class)
-    public interface UpperCamelCase {}
-
-    private record Envelope(String code, String message, @Nullable Object details) implements UpperCamelCase {}
-
     private OrchestratorResponses() {}
 
     public static ApiResponse bare(int status, String text) {
-        return ApiResponse.json(status, text);
+        return ApiResponse.json(status, TextNode.valueOf(text));
     }
 
-    public static ApiResponse envelope(int status, String code, String message, @Nullable Object details) {
-        return ApiResponse.json(status, new Envelope(code, message, details));
+    public static ApiResponse envelope(int status, String code, String message, JsonNode details) {
+        return ApiResponse.json(
+                status, Json.object().put("Code", code).put("Message", message).set("Details", details));
     }
 
     public static ApiResponse error(String message) {
-        return envelope(500, "ERROR", message, null);
+        return envelope(500, "ERROR", message, NullNode.getInstance());
     }
 
     public static ApiResponse unknownCluster(String hint) {
@@ -51,10 +42,12 @@ public final class OrchestratorResponses {
         if (!response.contentType().equals(ApiResponse.PROBLEM)) {
             return response;
         }
-        ObjectNode problem = Json.read(response.body().getBytes(StandardCharsets.UTF_8), new TypeReference<>() {});
-        ObjectNode envelope = Json.MAPPER.valueToTree(
-                new Envelope("ERROR", problem.path("detail").asText(), null));
-        String body = Json.write(problem.setAll(envelope));
-        return new ApiResponse(response.status(), response.contentType(), body, response.headers());
+        return Json.parseObject(response)
+                .map(problem -> problem.put("Code", "ERROR")
+                        .put("Message", problem.path("detail").asText())
+                        .putNull("Details"))
+                .map(body ->
+                        new ApiResponse(response.status(), response.contentType(), body.toString(), response.headers()))
+                .orElse(response);
     }
 }

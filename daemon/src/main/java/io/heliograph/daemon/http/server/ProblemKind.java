@@ -1,9 +1,7 @@
 package io.heliograph.daemon.http.server;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.daemon.json.Json;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Kinds of problem details (RFC 9457). {@code next} tells the client what to do and is the same for every response of a
@@ -58,15 +56,6 @@ public enum ProblemKind {
     OUTCOME_UNKNOWN(
             504, "Outcome unknown", "The request may have been applied. Check the state, or retry: retries are safe.");
 
-    /** Extension member that tells whether a failed write may have been applied. */
-    public record Outcome(String outcome) {
-        public static final Outcome REFUSED = new Outcome("refused");
-        public static final Outcome UNKNOWN = new Outcome("unknown");
-    }
-
-    private record Details(
-            String type, String title, int status, String detail, String next, @JsonUnwrapped @Nullable Record extra) {}
-
     private static final String TYPE = "urn:heliograph:problem:";
 
     private final int status;
@@ -83,27 +72,30 @@ public enum ProblemKind {
      * @param detail what happened, one line
      */
     public ApiResponse response(String detail) {
-        return response(status, detail, null);
+        return response(detail, Json.object());
     }
 
     /**
      * @param detail what happened, one line
-     * @param extra its components are added as extension members
+     * @param extra further fields
      */
-    public ApiResponse response(String detail, Record extra) {
+    public ApiResponse response(String detail, ObjectNode extra) {
         return response(status, detail, extra);
     }
 
     /** For {@link #NOT_HTTP}: Jetty chooses the status, for example 414 or 431. */
     ApiResponse response(int jettyStatus, String detail) {
-        return response(jettyStatus, detail, null);
+        return response(jettyStatus, detail, Json.object());
     }
 
-    private ApiResponse response(int responseStatus, String detail, @Nullable Record extra) {
-        String type = TYPE + name().toLowerCase(Locale.ROOT).replace('_', '-');
-        return new ApiResponse(
-                responseStatus,
-                ApiResponse.PROBLEM,
-                Json.write(new Details(type, title, responseStatus, detail, next, extra)));
+    private ApiResponse response(int responseStatus, String detail, ObjectNode extra) {
+        ObjectNode body = Json.object()
+                .put("type", TYPE + name().toLowerCase(Locale.ROOT).replace('_', '-'))
+                .put("title", title)
+                .put("status", responseStatus)
+                .put("detail", detail)
+                .put("next", next);
+        body.setAll(extra);
+        return new ApiResponse(responseStatus, ApiResponse.PROBLEM, body.toString());
     }
 }

@@ -1,68 +1,31 @@
 package io.heliograph.daemon.http.v1;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.RequestBodies.Max;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.topology.Condition.Severity;
+import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.kv.Entry;
-import io.heliograph.kv.Revision;
-import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/clusters} and {@code /v1/submit}: the masters of the clusters. */
 public final class ClustersApi {
-
-    private record SetMaster(HostPort master, boolean unresolvedOk, @Nullable Long generation, boolean force) {}
-
-    private record ChangeMaster(
-            HostPort master,
-            boolean register,
-            @Nullable HostPort expected,
-            @Nullable Long generation,
-            @Max(Command.MAX_REASON) @Nullable String reason,
-            boolean force) {}
-
-    /**
-     * @param condition null if the cluster is not watched
-     * @param severity only for a cluster with empty keys and no condition
-     * @param delivered this node's id to store to whether it holds the cluster's keys
-     * @param watch null in a list, and if the cluster is not watched
-     */
-    private record Cluster(
-            String alias,
-            HostPort name,
-            HostPort master,
-            Revision revision,
-            boolean blank,
-            @JsonUnwrapped @Nullable ClusterCondition condition,
-            @JsonInclude(NON_NULL) @Nullable Severity severity,
-            @JsonUnwrapped LocalNode.Age age,
-            List<Entry> entries,
-            Map<String, Map<String, Boolean>> delivered,
-            @JsonUnwrapped @Nullable Watched watch) {}
-
-    private record Watched(Watch.Kind kind, List<HostPort> watched) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -77,10 +40,7 @@ public final class ClustersApi {
     }
 
     public void addTo(Router router) {
-        router.add(
-                        "GET",
-                        "/v1/clusters",
-                        node.read(request -> ApiResponse.list(clusters(request), each -> describe(each, null))))
+        router.add("GET", "/v1/clusters", node.read(request -> ApiResponse.list(clusters(request), this::describe)))
                 .add("GET", "/v1/clusters/{alias}", node.read(this::cluster))
                 .addAsync("PUT", "/v1/clusters/{alias}", this::putCluster)
                 .addAsync("DELETE", "/v1/clusters/{alias}", this::forgetCluster)
@@ -93,9 +53,8 @@ public final class ClustersApi {
     }
 
     private Collection<RegisteredCluster> clusters(ApiRequest request) {
-        HostPort server = request.query("server")
-                .map(text -> HttpProblem.valid("the field server: ", () -> HostPort.parse(text)))
-                .orElse(null);
+        HostPort server =
+                request.query("server").map(text -> parseMaster("server", text)).orElse(null);
         return server == null
                 ? node.machine().state().clusters().all()
                 : node.machine().state().clusters().watched().stream()
@@ -106,33 +65,35 @@ public final class ClustersApi {
 
     private ApiResponse cluster(ApiRequest request) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
-        Watched watched = cluster.watch()
-                .map(watch -> new Watched(watch.kind(), watch.servers()))
-                .orElse(null);
-        return ApiResponse.json(200, describe(cluster, watched));
+        ObjectNode json = describe(cluster);
+        cluster.watch().ifPresent(watch -> {
+            json.put("kind", watch.kind().name().toLowerCase(Locale.ROOT));
+            json.set(
+                    "watched",
+                    Json.array(watch.servers().stream().map(HostPort::toString).toList()));
+        });
+        return ApiResponse.json(200, json);
     }
 
-    private Cluster describe(RegisteredCluster cluster, @Nullable Watched watched) {
+    private ObjectNode describe(RegisteredCluster cluster) {
+        ObjectNode json = Json.object();
+        json.put("alias", cluster.alias());
+        json.put("name", cluster.name().toString());
+        json.put("master", cluster.master().address().toString());
+        json.put("revision", cluster.revision().value());
         boolean isBlank = node.machine().state().isBlank(cluster);
-        ClusterCondition condition = ClusterCondition.of(topology.monitor(), cluster.alias(), isBlank)
-                .orElse(null);
-        return new Cluster(
-                cluster.alias(),
-                cluster.name(),
-                cluster.master().address(),
-                cluster.revision(),
-                isBlank,
-                condition,
-                isBlank && condition == null ? Severity.CRITICAL : null,
-                node.age(),
-                node.machine()
-                        .state()
-                        .desired()
-                        .get(cluster.head())
-                        .map(WriteSet::entries)
-                        .orElse(List.of()),
-                Map.of(node.id(), node.delivery().delivered(Map.of(cluster.head(), cluster.revision()))),
-                watched);
+        json.put("blank", isBlank);
+        TopologyApi.describe(topology.monitor(), cluster.alias(), json);
+        if (isBlank) {
+            json.put("severity", Condition.Severity.CRITICAL.text());
+        }
+        node.addAge(json);
+        ArrayNode entries = json.putArray("entries");
+        node.machine().state().desired().get(cluster.head()).ifPresent(set -> set.entries()
+                .forEach(entry -> entries.add(WriteHandler.entry(entry))));
+        ObjectNode stores = json.putObject("delivered").putObject(node.id());
+        node.delivery().delivered(Map.of(cluster.head(), cluster.revision())).forEach(stores::put);
+        return json;
     }
 
     private static String checkAlias(ApiRequest request) {
@@ -143,18 +104,24 @@ public final class ClustersApi {
         });
     }
 
+    static HostPort parseMaster(String field, String text) {
+        return HttpProblem.valid("the field " + field + ": ", () -> HostPort.parse(text));
+    }
+
     private CompletableFuture<ApiResponse> putCluster(ApiRequest request) {
         String alias = checkAlias(request);
-        SetMaster body = request.body(SetMaster.class);
-        long generation = Objects.requireNonNullElse(body.generation(), 0L);
-        checkWritable(alias, body.master(), generation > 0 || body.force());
+        ObjectNode body = Json.body(request.body(), List.of("master", "unresolvedOk", "generation", "force"));
+        boolean unresolvedOk = Json.flag(body, "unresolvedOk");
+        long generation = generation(body);
+        HostPort master = parseMaster("master", Json.requiredText(body, "master"));
+        checkWritable(alias, master, generation > 0 || Json.flag(body, "force"));
         checkSpace(alias);
         return writes.write(
                 request,
                 () -> service.set(
                         alias,
-                        body.master(),
-                        body.unresolvedOk(),
+                        master,
+                        unresolvedOk,
                         generation,
                         request.caller().nameInHistory()));
     }
@@ -195,23 +162,45 @@ public final class ClustersApi {
         }
     }
 
+    /** The optional field {@code generation}; 0 if it is absent. */
+    static long generation(ObjectNode body) {
+        JsonNode value = body.path("generation");
+        if (value.isMissingNode() || value.isNull()) {
+            return 0;
+        }
+        if (!value.canConvertToExactIntegral() || !value.canConvertToLong() || value.longValue() < 1) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST, "the field generation should be a number from 1 to " + Long.MAX_VALUE);
+        }
+        return value.longValue();
+    }
+
     private CompletableFuture<ApiResponse> failover(ApiRequest request) {
         String alias = checkAlias(request);
-        ChangeMaster body = request.body(ChangeMaster.class);
-        long generation = Objects.requireNonNullElse(body.generation(), 0L);
-        checkWritable(alias, body.master(), generation > 0 || body.force());
-        if (body.register()) {
+        ObjectNode body =
+                Json.body(request.body(), List.of("master", "register", "expected", "generation", "reason", "force"));
+        long generation = generation(body);
+        HostPort master = parseMaster("master", Json.requiredText(body, "master"));
+        checkWritable(alias, master, generation > 0 || Json.flag(body, "force"));
+        boolean register = Json.flag(body, "register");
+        Optional<HostPort> expected = Json.text(body, "expected").map(text -> parseMaster("expected", text));
+        String reason = Json.text(body, "reason").orElse("");
+        if (register) {
             checkSpace(alias);
+        }
+        if (reason.length() > Command.MAX_REASON) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST, "the field reason has more than " + Command.MAX_REASON + " characters");
         }
         return writes.write(
                 request,
                 () -> service.failover(
                         alias,
-                        body.master(),
-                        body.register(),
-                        body.expected(),
+                        master,
+                        register,
+                        expected.orElse(null),
                         generation,
-                        Objects.requireNonNullElse(body.reason(), ""),
+                        reason,
                         request.caller().nameInHistory()));
     }
 

@@ -1,9 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -29,11 +31,6 @@ public final class EntriesApi {
     private static final int MEMORY_PARTS = 20;
 
     private static final int MAX_STORE_READS = 3;
-
-    private record Value(String value) {}
-
-    /** An entry of the replicated state. */
-    private record Desired(@JsonUnwrapped StoredEntry entry, @JsonUnwrapped LocalNode.Age age) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -72,7 +69,12 @@ public final class EntriesApi {
                 }
             }
         }
-        return ApiResponse.list(entries, entry -> new Desired(entry, node.age()));
+        return ApiResponse.list(
+                entries,
+                entry -> node.addAge(Json.object()
+                        .put("key", entry.key())
+                        .put("value", entry.value())
+                        .put("revision", entry.revision().value())));
     }
 
     /** Other applications use the same store. Only an administrator sees their keys. */
@@ -86,11 +88,16 @@ public final class EntriesApi {
             throw new HttpProblem(ProblemKind.BUSY, "too many requests read stores; try again in a moment");
         }
         try {
-            return ApiResponse.json(
-                    200,
-                    adapter.read(prefix).stream()
-                            .filter(entry -> all || isOwn(store, entry.key()))
-                            .toList());
+            ArrayNode list = Json.array();
+            for (StoredEntry entry : adapter.read(prefix)) {
+                if (all || isOwn(store, entry.key())) {
+                    list.addObject()
+                            .put("key", entry.key())
+                            .put("value", entry.value())
+                            .put("revision", entry.revision().value());
+                }
+            }
+            return ApiResponse.json(200, list);
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         } finally {
@@ -113,14 +120,16 @@ public final class EntriesApi {
                 .flatMap(set -> set.entries().stream()
                         .filter(entry -> entry.key().equals(key))
                         .findFirst()
-                        .map(entry -> new StoredEntry(key, entry.value(), set.revision())))
-                .map(entry -> ApiResponse.json(200, new Desired(entry, node.age())))
+                        .map(entry -> node.addAge(WriteHandler.entry(entry)
+                                .put("revision", set.revision().value()))))
+                .map(body -> ApiResponse.json(200, body))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.UNKNOWN_KEY, "there is no key '" + key + "'"));
     }
 
     private CompletableFuture<ApiResponse> putEntry(ApiRequest request) {
         String key = request.path("key");
-        String value = request.body(Value.class).value();
+        ObjectNode body = Json.body(request.body(), List.of("value"));
+        String value = Json.requiredText(body, "value");
         Entry entry = HttpProblem.valid("", () -> new Entry(key, value));
         if (node.configuration().kv().entryPrefixes().stream().noneMatch(prefix -> DesiredState.isBelow(key, prefix))) {
             throw new HttpProblem(

@@ -1,15 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.RequestBodies.Max;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -19,9 +17,8 @@ import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it above a
@@ -31,24 +28,6 @@ import org.jspecify.annotations.Nullable;
 public final class EpochApi {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
-
-    private record Raise(@Max(Revision.MAX_EPOCH) long atLeast) {}
-
-    private record Adopted(String store, String owner) {}
-
-    /**
-     * @param own this node's stores
-     * @param elsewhere those of the other members, by id; null unless requested
-     */
-    @JsonInclude(NON_NULL)
-    private record Epochs(
-            String cluster, long epoch, @JsonUnwrapped @Nullable Stores own, @Nullable Map<String, Stores> elsewhere) {}
-
-    /** The stores of one member by name, or the problem that prevented reading them. */
-    @JsonInclude(NON_NULL)
-    private record Stores(@Nullable Map<String, Store> stores, @Nullable String problem) {}
-
-    private record Store(long epoch, boolean fenced, String owner, String problem) {}
 
     private final LocalNode node;
     private final StoreEpochs epochs;
@@ -75,7 +54,11 @@ public final class EpochApi {
             if (!node.delivery().adopt(store)) {
                 throw new HttpProblem(ProblemKind.UNKNOWN_STORE, "this node has no store '" + store + "'");
             }
-            return ApiResponse.json(200, new Adopted(store, node.configuration().cluster()));
+            return ApiResponse.json(
+                    200,
+                    Json.object()
+                            .put("store", store)
+                            .put("owner", node.configuration().cluster()));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         }
@@ -84,32 +67,44 @@ public final class EpochApi {
     /** With {@code everywhere=true}, adds the stores of the other members. */
     private ApiResponse show(ApiRequest request) {
         Duration timeout = request.query("timeout").map(WaitOptions::timeout).orElse(DEFAULT_TIMEOUT);
-        String cluster = node.configuration().cluster();
-        long epoch = node.machine().state().epoch();
+        ObjectNode body = Json.object()
+                .put("cluster", node.configuration().cluster())
+                .put("epoch", node.machine().state().epoch());
         if (request.query("everywhere").filter("true"::equals).isEmpty()) {
-            return ApiResponse.json(200, new Epochs(cluster, epoch, describe(epochs.read(timeout)), null));
+            body.set("stores", json(epochs.read(timeout)));
+            return ApiResponse.json(200, body);
         }
-        Map<String, Stores> byMember = new LinkedHashMap<>();
-        epochs.readAll(timeout)
-                .join()
-                .forEach((member, stores) -> byMember.put(
-                        member.id(), stores.map(this::describe).orElse(new Stores(null, "no response in time"))));
-        Stores own = byMember.remove(node.id());
-        return ApiResponse.json(200, new Epochs(cluster, epoch, own, byMember));
+        ObjectNode elsewhere = Json.object();
+        epochs.readAll(timeout).join().forEach((member, stores) -> {
+            ObjectNode json = member.id().equals(node.id()) ? body : elsewhere.putObject(member.id());
+            stores.ifPresentOrElse(
+                    known -> json.set("stores", json(known)), () -> json.put("problem", "no response in time"));
+        });
+        return ApiResponse.json(200, body.set("elsewhere", elsewhere));
     }
 
-    private Stores describe(Map<String, StoreEpochs.StoreEpoch> epochsByStore) {
+    private ObjectNode json(Map<String, StoreEpochs.StoreEpoch> epochsByStore) {
         long epoch = node.machine().state().epoch();
-        Map<String, Store> stores = new LinkedHashMap<>();
-        epochsByStore.forEach((name, store) -> {
-            boolean isFenced = store.fenced() || (store.otherGroup() && store.epoch() >= epoch);
-            stores.put(name, new Store(store.epoch(), isFenced, store.owner(), store.problem()));
-        });
-        return new Stores(stores, null);
+        ObjectNode stores = Json.object();
+        epochsByStore.forEach((name, store) -> stores.putObject(name)
+                .put("epoch", store.epoch())
+                .put("fenced", store.fenced() || (store.otherGroup() && store.epoch() >= epoch))
+                .put("owner", store.owner())
+                .put("problem", store.problem()));
+        return stores;
     }
 
     private ApiResponse raise(ApiRequest request) {
-        long atLeast = request.body(Raise.class).atLeast();
-        return writes.render(writes.commit(request, () -> service.raiseEpoch(atLeast)));
+        ObjectNode body = Json.body(request.body(), List.of("atLeast"));
+        JsonNode atLeast = body.path("atLeast");
+        if (!atLeast.isIntegralNumber()
+                || !atLeast.canConvertToLong()
+                || atLeast.asLong() < 1
+                || atLeast.asLong() > Revision.MAX_EPOCH) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST,
+                    "the field atLeast must be a whole number from 1 to " + Revision.MAX_EPOCH);
+        }
+        return writes.render(writes.commit(request, () -> service.raiseEpoch(atLeast.asLong())));
     }
 }

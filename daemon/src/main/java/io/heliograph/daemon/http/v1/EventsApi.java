@@ -1,18 +1,16 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.daemon.json.Json;
 import io.heliograph.fsm.Failover;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.StateMachine;
-import io.heliograph.kv.Revision;
-import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Instant;
@@ -46,22 +44,6 @@ public final class EventsApi implements AutoCloseable {
     private static final long COMPARE_MILLIS = 250;
     private static final long COMPARISONS_PER_KEEP_ALIVE = 15_000 / COMPARE_MILLIS;
 
-    private record LeaderEvent(@Nullable String leader, long term, boolean hasQuorum) {}
-
-    /**
-     * @param from null for a new cluster
-     * @param to null for a removed cluster
-     * @param cause null unless the history has this change
-     */
-    private record MasterEvent(
-            String cluster, @Nullable HostPort from, @Nullable HostPort to, @JsonUnwrapped @Nullable Cause cause) {}
-
-    private record Cause(String reason, String by, Revision revision, Instant time) {}
-
-    private record DriftEvent(String store, int drifted) {}
-
-    private record RemovedStore(String name, String state) {}
-
     private final ReplicatedLog log;
     private final StateMachine machine;
     private final Delivery delivery;
@@ -80,9 +62,9 @@ public final class EventsApi implements AutoCloseable {
 
     private long lastId;
     private long comparisons;
-    private @Nullable LeaderEvent leader;
+    private String leader = "";
     private long index = -1;
-    private Map<String, HostPort> masters = Map.of();
+    private Map<String, String> masters = Map.of();
     private Map<String, StoreStatus> stores = Map.of();
 
     public EventsApi(LocalNode node, NodesApi nodes) {
@@ -117,7 +99,7 @@ public final class EventsApi implements AutoCloseable {
                 hasPrevious = true;
                 compareLater();
             }
-            String hello = "retry: 2000\n\n" + format(0, "hello", nodes.own());
+            String hello = "retry: 2000\n\n" + format(0, "hello", nodes.json());
             response.setStatus(200);
             response.getHeaders().put("Content-Type", "text/event-stream; charset=UTF-8");
             response.getHeaders().put("Cache-Control", "no-store");
@@ -127,8 +109,8 @@ public final class EventsApi implements AutoCloseable {
         }
     }
 
-    private static String format(long id, String type, Record data) {
-        return "id: " + id + "\nevent: " + type + "\ndata: " + Json.write(data) + "\n\n";
+    private static String format(long id, String type, ObjectNode data) {
+        return "id: " + id + "\nevent: " + type + "\ndata: " + data + "\n\n";
     }
 
     private void compareLater() {
@@ -163,7 +145,7 @@ public final class EventsApi implements AutoCloseable {
         compareStores(send);
     }
 
-    private void event(boolean send, String type, Record data) {
+    private void event(boolean send, String type, ObjectNode data) {
         if (send) {
             String event = format(++lastId, type, data);
             streams.forEach(stream -> stream.send(event));
@@ -172,10 +154,16 @@ public final class EventsApi implements AutoCloseable {
 
     private void compareLeader(boolean send) {
         RaftStatus status = log.status();
-        LeaderEvent current = new LeaderEvent(status.leaderOrNull(), status.term(), status.hasQuorum());
+        String current = status.leader().orElse("") + " " + status.term() + " " + status.hasQuorum();
         if (!current.equals(leader)) {
             leader = current;
-            event(send, "leader", current);
+            event(
+                    send,
+                    "leader",
+                    Json.object()
+                            .put("leader", status.leader().orElse(null))
+                            .put("term", status.term())
+                            .put("hasQuorum", status.hasQuorum()));
         }
     }
 
@@ -185,33 +173,36 @@ public final class EventsApi implements AutoCloseable {
             return;
         }
         index = applied;
-        Map<String, HostPort> current = new HashMap<>();
+        Map<String, String> current = new HashMap<>();
         for (RegisteredCluster cluster : machine.state().clusters().all()) {
-            current.put(cluster.alias(), cluster.master().address());
+            current.put(cluster.alias(), cluster.master().address().toString());
         }
         Map<String, Failover> latestFailovers = new HashMap<>();
         machine.state().failovers().all().forEach(failover -> latestFailovers.put(failover.alias(), failover));
         current.forEach((alias, master) -> {
-            HostPort previous = masters.get(alias);
+            String previous = masters.get(alias);
             if (!master.equals(previous)) {
-                event(
-                        send,
-                        "master",
-                        new MasterEvent(alias, previous, master, cause(latestFailovers.get(alias), master)));
+                event(send, "master", master(alias, previous, master, latestFailovers.get(alias)));
             }
         });
         masters.forEach((alias, master) -> {
             if (!current.containsKey(alias)) {
-                event(send, "master", new MasterEvent(alias, master, null, null));
+                event(send, "master", master(alias, master, null, null));
             }
         });
         masters = current;
     }
 
-    private static @Nullable Cause cause(@Nullable Failover latest, HostPort master) {
-        return latest == null || !latest.to().equals(master)
-                ? null
-                : new Cause(latest.reason(), latest.by(), latest.revision(), Instant.ofEpochMilli(latest.decidedAt()));
+    private static ObjectNode master(
+            String alias, @Nullable String from, @Nullable String to, @Nullable Failover failover) {
+        ObjectNode event = Json.object().put("cluster", alias).put("from", from).put("to", to);
+        if (failover != null && failover.to().toString().equals(to)) {
+            event.put("reason", failover.reason())
+                    .put("by", failover.by())
+                    .put("revision", failover.revision().value())
+                    .put("time", Instant.ofEpochMilli(failover.decidedAt()).toString());
+        }
+        return event;
     }
 
     private void compareStores(boolean send) {
@@ -220,15 +211,15 @@ public final class EventsApi implements AutoCloseable {
             current.put(status.name(), status);
             StoreStatus previous = stores.get(status.name());
             if (previous == null || !isSame(previous, status)) {
-                event(send, "store", NodesApi.Store.of(status));
+                event(send, "store", NodesApi.store(status));
             }
             if (previous != null && previous.drifted() != status.drifted()) {
-                event(send, "drift", new DriftEvent(status.name(), status.drifted()));
+                event(send, "drift", Json.object().put("store", status.name()).put("drifted", status.drifted()));
             }
         }
         stores.keySet().forEach(name -> {
             if (!current.containsKey(name)) {
-                event(send, "store", new RemovedStore(name, "removed"));
+                event(send, "store", Json.object().put("name", name).put("state", "removed"));
             }
         });
         stores = current;

@@ -1,44 +1,26 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.fsm.Failover;
-import io.heliograph.kv.Revision;
-import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** {@code GET /v1/failovers}: the latest failovers, with the time of delivery to each store of each member. */
 public final class FailoversApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
-
-    /**
-     * @param delivered member to store to the time of delivery, which is null until then, or {@code unknown}
-     * @param unreachable members that did not respond
-     */
-    private record Listed(
-            String cluster,
-            HostPort from,
-            HostPort to,
-            String reason,
-            String by,
-            Revision revision,
-            Instant time,
-            Map<String, Map<String, @Nullable String>> delivered,
-            List<String> unreachable) {}
 
     private final LocalNode node;
     /** Asks for the times of delivery: store to revision to time. */
@@ -72,31 +54,29 @@ public final class FailoversApi {
         return stores;
     }
 
-    private List<Listed> list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
-        List<Listed> list = new ArrayList<>();
-        for (Failover failover : node.machine().state().failovers().all()) {
-            Map<String, Map<String, @Nullable String>> delivered = new LinkedHashMap<>();
-            List<String> unreachable = new ArrayList<>();
+    private ArrayNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
+        ArrayNode list = Json.array();
+        List<Failover> all = node.machine().state().failovers().all();
+        for (int i = all.size() - 1; i >= 0; i--) {
+            Failover failover = all.get(i);
+            long revision = failover.revision().value();
+            ObjectNode entry = list.addObject()
+                    .put("cluster", failover.alias())
+                    .put("from", failover.from().toString())
+                    .put("to", failover.to().toString())
+                    .put("reason", failover.reason())
+                    .put("by", failover.by())
+                    .put("revision", revision)
+                    .put("time", Instant.ofEpochMilli(failover.decidedAt()).toString());
+            ObjectNode delivered = entry.putObject("delivered");
+            ArrayNode unreachable = entry.putArray("unreachable");
             times.forEach((member, stores) -> stores.ifPresentOrElse(
                     known -> {
-                        Map<String, @Nullable String> byStore = new LinkedHashMap<>();
-                        known.forEach((store, at) ->
-                                byStore.put(store, at.get(failover.revision().value())));
-                        delivered.put(member.id(), byStore);
+                        ObjectNode json = delivered.putObject(member.id());
+                        known.forEach((store, byRevision) -> json.put(store, byRevision.get(revision)));
                     },
                     () -> unreachable.add(member.id())));
-            list.add(new Listed(
-                    failover.alias(),
-                    failover.from(),
-                    failover.to(),
-                    failover.reason(),
-                    failover.by(),
-                    failover.revision(),
-                    Instant.ofEpochMilli(failover.decidedAt()),
-                    delivered,
-                    unreachable));
         }
-        Collections.reverse(list);
         return list;
     }
 }

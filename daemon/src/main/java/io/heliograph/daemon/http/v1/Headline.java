@@ -1,14 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.http.v1.NodesApi.Node;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.Condition.Severity;
 import io.heliograph.daemon.topology.TopologyMonitor;
-import io.heliograph.raft.MembershipStatus;
-import io.heliograph.raft.RaftRole;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /**
  * The worst thing that is true now, for people who look for two seconds. The web page, {@code heliograph status} and monitoring show
@@ -46,7 +46,16 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * @param advice the reason, and what to do; ends with the command if there is one
      * @param command a complete command that helps; empty if there is none
      */
-    record Statement(Severity severity, String text, String advice, String command) {}
+    record Statement(Severity severity, String text, String advice, String command) {
+
+        ObjectNode json() {
+            return Json.object()
+                    .put("severity", severity.text())
+                    .put("text", text)
+                    .put("advice", advice)
+                    .put("command", command);
+        }
+    }
 
     /**
      * A cluster, as this node sees it.
@@ -105,12 +114,12 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     /**
      * @param nodes all members, as in {@code GET /v1/nodes}
      */
-    static Headline of(List<Node> nodes, List<Cluster> clusters) {
+    static Headline of(List<JsonNode> nodes, List<Cluster> clusters) {
         List<Problem> problems = new ArrayList<>();
         clusters.forEach(cluster -> add(cluster, problems));
         if (nodes.stream()
-                .map(Node::state)
-                .noneMatch(state -> state != null && state.role() == RaftRole.LEADER && state.hasQuorum())) {
+                .noneMatch(node -> node.path("role").asText().equals("leader")
+                        && node.path("hasQuorum").asBoolean())) {
             problems.add(new Problem(
                     Kind.NO_LEADER,
                     Severity.CRITICAL,
@@ -137,7 +146,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     }
 
     /** The worst problem of each node and store, for notifications. */
-    static Map<Subject, Problems.Problem> ofNodes(List<Node> nodes) {
+    static Map<Subject, Problems.Problem> ofNodes(List<JsonNode> nodes) {
         List<Problem> problems = new ArrayList<>();
         nodes.forEach(node -> add(node, problems));
         return problems.stream()
@@ -179,23 +188,26 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 status == null ? "heliograph cluster show " + alias : status.command(alias)));
     }
 
-    private static void add(Node node, List<Problem> problems) {
-        String id = node.id();
-        NodesApi.State state = node.state();
-        if (state == null) {
+    private static void add(JsonNode node, List<Problem> problems) {
+        String id = node.path("id").asText();
+        if (!node.path("reachable").asBoolean()) {
             problems.add(new Problem(
                     Kind.SILENT,
                     Severity.WARNING,
                     id,
                     "check the machine, the service heliograph and the network; applications there keep the last masters",
                     ""));
-            return;
-        }
-        String note = state.standingNote();
-        if (state.standing() == MembershipStatus.State.MEMBER && !note.isEmpty()) {
-            problems.add(new Problem(Kind.DIVIDED, Severity.CRITICAL, id, note, ""));
-        } else if (!state.delivering()) {
+        } else if (node.path("standing").asText().equals("member")
+                && !node.path("standingNote").asText().isEmpty()) {
+            problems.add(new Problem(
+                    Kind.DIVIDED,
+                    Severity.CRITICAL,
+                    id,
+                    node.path("standingNote").asText(),
+                    ""));
+        } else if (!node.path("delivering").asBoolean(true)) {
             // its stores count as down until then
+            String note = node.path("standingNote").asText();
             problems.add(new Problem(
                     Kind.STARTING,
                     Severity.WARNING,
@@ -203,14 +215,15 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     note.isEmpty() ? "it delivers masters when it has caught up with the leader" : note,
                     ""));
         } else {
-            state.stores().forEach(store -> add(id + "/" + store.name(), store, problems));
+            StreamSupport.stream(node.path("stores").spliterator(), false)
+                    .forEach(store -> add(id + "/" + store.path("name").asText(), store, problems));
         }
-        state.warnings().forEach(warning -> problems.add(ofWarning(id, warning)));
+        node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));
     }
 
     /** The first word of a condition is its subject, as in {@code dc1/certificate}. A newer node can have unknown conditions. */
-    private static Problem ofWarning(String id, NodesApi.Warning warning) {
-        String condition = warning.condition();
+    private static Problem ofWarning(String id, JsonNode warning) {
+        String condition = warning.path("condition").asText();
         Kind kind = Stream.of(Kind.values())
                 .filter(each -> each.text().equals(condition))
                 .findFirst()
@@ -219,15 +232,15 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 kind,
                 kind == Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING,
                 id + "/" + condition.split("-", 2)[0],
-                warning.reason(),
-                warning.command());
+                warning.path("reason").asText(),
+                warning.path("command").asText());
     }
 
-    private static void add(String name, NodesApi.Store store, List<Problem> problems) {
-        StoreStatus.State state = store.state();
-        double lag = store.lagSeconds();
-        String error = store.lastError();
-        if (state == StoreStatus.State.FENCED) {
+    private static void add(String name, JsonNode store, List<Problem> problems) {
+        String state = store.path("state").asText();
+        double lag = store.path("lagSeconds").asDouble();
+        String error = store.path("lastError").asText();
+        if (state.equals("fenced")) {
             problems.add(new Problem(
                     Kind.FENCED,
                     Severity.CRITICAL,
@@ -236,14 +249,14 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     "heliograph adopt --dry-run"));
         } else if (lag > OUTDATED_SECONDS) {
             problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, cure(error), ""));
-        } else if (state == StoreStatus.State.DOWN) {
+        } else if (state.equals("down")) {
             problems.add(new Problem(Kind.DOWN, Severity.WARNING, name, cure(error), ""));
-        } else if (state != StoreStatus.State.UP || lag > BEHIND_SECONDS) {
+        } else if (!state.equals("up") || lag > BEHIND_SECONDS) {
             problems.add(new Problem(Kind.BEHIND, Severity.WARNING, name, cure(error), ""));
         } else if (!error.isEmpty()) {
             problems.add(new Problem(Kind.FAULTY, Severity.WARNING, name, error, ""));
         }
-        if (store.drifted() > 0) {
+        if (store.path("drifted").asInt() > 0) {
             problems.add(new Problem(Kind.DRIFTED, Severity.WARNING, name, "find out who else writes these keys", ""));
         }
     }

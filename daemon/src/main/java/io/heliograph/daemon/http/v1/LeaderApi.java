@@ -1,24 +1,22 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.ProblemKind.Outcome;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /** {@code POST /v1/leader}: transfers leadership. */
 public final class LeaderApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private record Transfer(String to) {}
-
-    private record Transferred(String leader) {}
 
     private final ReplicatedLog log;
 
@@ -31,7 +29,8 @@ public final class LeaderApi {
     }
 
     private ApiResponse transferLeadership(ApiRequest request) {
-        String to = request.body(Transfer.class).to();
+        ObjectNode body = Json.body(request.body(), List.of("to"));
+        String to = Json.requiredText(body, "to");
         if (log.member(to).isEmpty()) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_MEMBER,
@@ -45,12 +44,12 @@ public final class LeaderApi {
         }
         try {
             log.transferLeadership(to, TIMEOUT).join();
-            return ApiResponse.json(200, new Transferred(to));
+            return ApiResponse.json(200, Json.object().put("leader", to));
         } catch (CompletionException e) {
             String detail = "transfer of leadership to " + to + " not confirmed: " + HttpProblem.messageOf(e, TIMEOUT);
             return HttpProblem.causeOf(e) instanceof IllegalArgumentException
-                    ? ProblemKind.CONFLICT.response(detail, Outcome.REFUSED)
-                    : ProblemKind.OUTCOME_UNKNOWN.response(detail, Outcome.UNKNOWN);
+                    ? ProblemKind.CONFLICT.response(detail, Json.object().put("outcome", "refused"))
+                    : ProblemKind.OUTCOME_UNKNOWN.response(detail, Json.object().put("outcome", "unknown"));
         }
     }
 }

@@ -1,8 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
@@ -25,15 +28,6 @@ public final class MembersApi {
 
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
-    /** A {@link GroupMember} in responses. */
-    record Member(String id, String raft, String http, boolean voting) {}
-
-    private record NewMember(String id, String raft, String http) {}
-
-    private record Addresses(String raft, String http) {}
-
-    private record Changed(String outcome, long index, List<Member> members) {}
-
     private final LocalNode node;
     private final WriteHandler writes;
 
@@ -48,28 +42,40 @@ public final class MembersApi {
                     if (status.state() != MembershipStatus.State.MEMBER) {
                         throw new HttpProblem(ProblemKind.CATCHING_UP, "this node is not a member: " + status.note());
                     }
-                    return ApiResponse.json(200, list(node));
+                    return ApiResponse.json(200, list());
                 })
                 .add("POST", "/v1/members", RouteAccess.ADMIN, this::add)
                 .add("PUT", "/v1/members/{id}", RouteAccess.ADMIN, this::replace)
                 .add("DELETE", "/v1/members/{id}", RouteAccess.ADMIN, this::remove);
     }
 
-    static List<Member> list(LocalNode node) {
-        return node.log().members().stream()
-                .map(member -> new Member(member.id(), member.raft(), member.http(), member.voting()))
-                .toList();
+    private ArrayNode list() {
+        ArrayNode list = Json.array();
+        node.log().members().forEach(member -> list.add(json(member)));
+        return list;
+    }
+
+    static ObjectNode json(GroupMember member) {
+        return Json.object()
+                .put("id", member.id())
+                .put("raft", member.raft())
+                .put("http", member.http())
+                .put("voting", member.voting());
     }
 
     private ApiResponse add(ApiRequest request) {
-        NewMember body = request.body(NewMember.class);
-        return render(change(request, checked(body.id(), body.raft(), body.http())));
+        ObjectNode body = Json.body(request.body(), List.of("id", "raft", "http"));
+        MemberChange.Add add = checked(
+                Json.requiredText(body, "id"), Json.requiredText(body, "raft"), Json.requiredText(body, "http"));
+        return render(change(request, add));
     }
 
     private ApiResponse replace(ApiRequest request) {
-        Addresses body = request.body(Addresses.class);
-        MemberChange.Replace replace =
-                new MemberChange.Replace(checkId(request.path("id")), checkRaft(body.raft()), checkHttp(body.http()));
+        ObjectNode body = Json.body(request.body(), List.of("raft", "http"));
+        MemberChange.Replace replace = new MemberChange.Replace(
+                checkId(request.path("id")),
+                checkRaft(Json.requiredText(body, "raft")),
+                checkHttp(Json.requiredText(body, "http")));
         return render(change(request, replace));
     }
 
@@ -98,7 +104,9 @@ public final class MembersApi {
 
     private ApiResponse render(WriteOutcome outcome) {
         if (outcome instanceof WriteOutcome.MembersChanged changed) {
-            return ApiResponse.json(200, new Changed("committed", changed.index(), list(node)));
+            ObjectNode body = Json.object().put("outcome", "committed").put("index", changed.index());
+            body.set("members", list());
+            return ApiResponse.json(200, body);
         }
         return WriteHandler.problem(outcome);
     }

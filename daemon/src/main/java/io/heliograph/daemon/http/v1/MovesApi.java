@@ -1,11 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Move;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.RequestBodies.Max;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -15,30 +17,13 @@ import io.heliograph.daemon.moves.MoveExecutor;
 import io.heliograph.daemon.moves.MovePlanner.Plan;
 import io.heliograph.daemon.moves.MovePlanner.Wish;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/clusters/{alias}/switch}: moves a master to another server. */
 public final class MovesApi {
-
-    private record Switch(
-            @Nullable HostPort to,
-            boolean masterIsOff,
-            boolean force,
-            boolean check,
-            @Max(Command.MAX_REASON) @Nullable String reason) {}
-
-    /**
-     * @param to null if there is no candidate
-     * @param lost transactions of a dead master that the candidate lacks
-     */
-    private record Checked(String alias, HostPort from, @Nullable HostPort to, List<String> problems, long lost) {}
-
-    private record Switched(String alias, HostPort from, HostPort to, String reason, Revision revision) {}
 
     private final LocalNode node;
     private final MoveExecutor moves;
@@ -56,11 +41,18 @@ public final class MovesApi {
 
     private CompletableFuture<ApiResponse> move(ApiRequest request) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
-        Switch body = request.body(Switch.class);
-        String reason =
-                Objects.requireNonNullElse(body.reason(), body.masterIsOff() ? "the master is off" : "planned switch");
-        Plan plan = moves.plan(cluster, new Wish(body.to(), body.masterIsOff(), body.force(), reason));
-        if (body.check()) {
+        ObjectNode body = Json.body(request.body(), List.of("to", "masterIsOff", "force", "check", "reason"));
+        HostPort to = Json.text(body, "to")
+                .map(text -> ClustersApi.parseMaster("to", text))
+                .orElse(null);
+        boolean isMasterOff = Json.flag(body, "masterIsOff");
+        String reason = Json.text(body, "reason").orElse(isMasterOff ? "the master is off" : "planned switch");
+        if (reason.length() > Command.MAX_REASON) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST, "the field reason has more than " + Command.MAX_REASON + " characters");
+        }
+        Plan plan = moves.plan(cluster, new Wish(to, isMasterOff, Json.flag(body, "force"), reason));
+        if (Json.flag(body, "check")) {
             return CompletableFuture.completedFuture(ApiResponse.json(200, describe(cluster, plan)));
         }
         if (!plan.problems().isEmpty()) {
@@ -75,14 +67,14 @@ public final class MovesApi {
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
 
-    private static Checked describe(RegisteredCluster cluster, Plan plan) {
+    private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
+        ObjectNode json = Json.object().put("alias", cluster.alias());
+        json.put("from", cluster.master().address().toString());
         Move move = plan.move();
-        return new Checked(
-                cluster.alias(),
-                cluster.master().address(),
-                move == null ? null : move.to(),
-                plan.problems(),
-                plan.lost());
+        json.put("to", move == null ? null : move.to().toString());
+        json.set("problems", Json.array(plan.problems()));
+        json.put("lost", plan.lost());
+        return json;
     }
 
     private ApiResponse result(RegisteredCluster before, @Nullable Move move) {
@@ -93,7 +85,13 @@ public final class MovesApi {
         if (move.to().equals(move.from())) {
             return ProblemKind.CONFLICT.response(move.reason());
         }
-        Revision revision = node.cluster(before.alias()).revision();
-        return ApiResponse.json(200, new Switched(before.alias(), move.from(), move.to(), move.reason(), revision));
+        return ApiResponse.json(
+                200,
+                Json.object()
+                        .put("alias", before.alias())
+                        .put("from", move.from().toString())
+                        .put("to", move.to().toString())
+                        .put("reason", move.reason())
+                        .put("revision", node.cluster(before.alias()).revision().value()));
     }
 }

@@ -1,29 +1,25 @@
 package io.heliograph.daemon.http.v1;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
-import io.heliograph.kv.Revision;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MembershipStatus;
-import io.heliograph.raft.RaftRole;
 import io.heliograph.raft.RaftStatus;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/node} and {@code /v1/nodes}: the state of this node, and of all members. */
 public final class NodesApi {
@@ -31,75 +27,8 @@ public final class NodesApi {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_ALIASES = 10;
 
-    /**
-     * @param state null if the member did not respond
-     * @param reachable null if this node describes only itself
-     */
-    record Node(String id, @JsonUnwrapped @Nullable State state, @JsonInclude(NON_NULL) @Nullable Boolean reachable) {}
-
-    /** What a node reports about itself, to clients and to other members. {@code openapi.yaml} describes the fields. */
-    record State(
-            String cluster,
-            String version,
-            RaftRole role,
-            MembershipStatus.State standing,
-            String standingNote,
-            long term,
-            @Nullable Leader leader,
-            boolean hasQuorum,
-            Instant asOf,
-            long commitIndex,
-            long lastApplied,
-            long snapshotIndex,
-            int formatLevel,
-            int supportedFormatLevel,
-            long epoch,
-            String stateDigest,
-            boolean delivering,
-            List<String> mastersWithoutAddress,
-            List<Warning> warnings,
-            List<MembersApi.Member> members,
-            List<Store> stores) {}
-
-    record Leader(String id, String http) {}
-
-    /**
-     * @param condition text, because a newer node can report one that this node does not know
-     */
-    record Warning(String condition, String reason, String command) {}
-
-    /** A {@link StoreStatus} with times in seconds. */
-    record Store(
-            String name,
-            String type,
-            StoreStatus.State state,
-            Revision headRevision,
-            Revision deliveredRevision,
-            int pending,
-            double lagSeconds,
-            int drifted,
-            @Nullable Double verifiedSecondsAgo,
-            String lastError) {
-
-        static Store of(StoreStatus status) {
-            return new Store(
-                    status.name(),
-                    status.type(),
-                    status.state(),
-                    status.headRevision(),
-                    status.deliveredRevision(),
-                    status.pending(),
-                    status.lagMillis() / 1000.0,
-                    status.drifted(),
-                    status.sinceVerified()
-                            .map(since -> since.toMillis() / 1000.0)
-                            .orElse(null),
-                    status.lastError());
-        }
-    }
-
     private final LocalNode node;
-    private final GroupQuery<String, State> query;
+    private final GroupQuery<String, ObjectNode> query;
 
     public NodesApi(LocalNode node) {
         this.node = node;
@@ -108,64 +37,91 @@ public final class NodesApi {
                 "node",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(state()));
+                question -> CompletableFuture.completedFuture(json()));
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/v1/node", request -> ApiResponse.json(200, own()))
+        router.add("GET", "/v1/node", request -> ApiResponse.json(200, json()))
                 .addAsync("GET", "/v1/nodes", request -> all().thenApply(nodes -> ApiResponse.json(200, nodes)));
     }
 
     /** The state of all members. */
-    CompletableFuture<List<Node>> all() {
-        return query.askAll("", TIMEOUT).thenApply(answers -> {
-            List<Node> nodes = new ArrayList<>();
-            answers.forEach((member, state) -> nodes.add(new Node(member.id(), state.orElse(null), state.isPresent())));
-            return nodes;
-        });
+    CompletableFuture<ArrayNode> all() {
+        return query.askAll("", TIMEOUT).thenApply(this::list);
     }
 
-    Node own() {
-        return new Node(node.id(), state(), null);
+    private ArrayNode list(Map<GroupMember, Optional<ObjectNode>> answers) {
+        ArrayNode nodes = Json.array();
+        answers.forEach((member, answer) -> nodes.add(answer.map(json -> json.put("reachable", true))
+                .orElseGet(() -> Json.object().put("id", member.id()).put("reachable", false))));
+        return nodes;
     }
 
-    private State state() {
+    /** This node's own state. */
+    ObjectNode json() {
         RaftStatus status = node.log().status();
+        ObjectNode json = Json.object();
+        json.put("id", node.id());
+        json.put("cluster", node.configuration().cluster());
+        json.put("version", Version.TEXT);
+        json.put("role", status.role().name().toLowerCase(Locale.ROOT));
         MembershipStatus membership = node.log().membershipStatus();
-        ReplicatedState state = node.machine().state();
-        Leader leader = status.leader()
-                .map(id -> new Leader(
-                        id, node.log().member(id).map(GroupMember::http).orElse("")))
-                .orElse(null);
-        List<String> unresolved = state.clusters().all().stream()
+        json.put("standing", membership.state().name().toLowerCase(Locale.ROOT));
+        json.put("standingNote", membership.note());
+        json.put("term", status.term());
+        json.set("leader", leader(status));
+        json.put("hasQuorum", status.hasQuorum());
+        json.put("asOf", LocalNode.asOf(status));
+        json.put("commitIndex", status.commitIndex());
+        json.put("lastApplied", status.lastApplied());
+        json.put("snapshotIndex", status.snapshotIndex());
+        json.put("formatLevel", node.machine().state().level());
+        json.put("supportedFormatLevel", FormatLevel.SUPPORTED.highest());
+        json.put("epoch", node.machine().state().epoch());
+        json.put("stateDigest", node.machine().digest());
+        json.put("delivering", node.delivery().isOpen());
+        ArrayNode unresolved = json.putArray("mastersWithoutAddress");
+        node.machine().state().clusters().all().stream()
                 .filter(cluster -> (cluster.master().ipv4() + cluster.master().ipv6()).isEmpty())
                 .limit(MAX_ALIASES)
-                .map(RegisteredCluster::alias)
-                .toList();
-        List<Warning> warnings = node.warnings().get().stream()
-                .map(warning -> new Warning(warning.kind().text(), warning.reason(), warning.command()))
-                .toList();
-        return new State(
-                node.configuration().cluster(),
-                Version.TEXT,
-                status.role(),
-                membership.state(),
-                membership.note(),
-                status.term(),
-                leader,
-                status.hasQuorum(),
-                node.age().asOf(),
-                status.commitIndex(),
-                status.lastApplied(),
-                status.snapshotIndex(),
-                state.level(),
-                FormatLevel.SUPPORTED.highest(),
-                state.epoch(),
-                node.machine().digest(),
-                node.delivery().isOpen(),
-                unresolved,
-                warnings,
-                MembersApi.list(node),
-                node.delivery().status().stream().map(Store::of).toList());
+                .forEach(cluster -> unresolved.add(cluster.alias()));
+        ArrayNode warnings = json.putArray("warnings");
+        node.warnings().get().forEach(warning -> warnings.addObject()
+                .put("condition", warning.kind().text())
+                .put("reason", warning.reason())
+                .put("command", warning.command()));
+        ArrayNode members = json.putArray("members");
+        node.log().members().forEach(member -> members.add(MembersApi.json(member)));
+        ArrayNode stores = json.putArray("stores");
+        node.delivery().status().forEach(store -> stores.add(store(store)));
+        return json;
+    }
+
+    private JsonNode leader(RaftStatus status) {
+        return status.leader()
+                .map(id -> (JsonNode) Json.object()
+                        .put("id", id)
+                        .put(
+                                "http",
+                                node.log().member(id).map(GroupMember::http).orElse("")))
+                .orElse(NullNode.getInstance());
+    }
+
+    static ObjectNode store(StoreStatus status) {
+        return Json.object()
+                .put("name", status.name())
+                .put("type", status.type())
+                .put("state", status.state().text())
+                .put("headRevision", status.headRevision().value())
+                .put("deliveredRevision", status.deliveredRevision().value())
+                .put("pending", status.pending())
+                .put("lagSeconds", status.lagMillis() / 1000.0)
+                .put("drifted", status.drifted())
+                .put(
+                        "verifiedSecondsAgo",
+                        status.sinceVerified()
+                                .map(since -> since.toMillis() / 1000.0)
+                                .orElse(null))
+                .put("lastError", status.lastError());
     }
 }

@@ -1,7 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.notify.Receivers;
@@ -17,10 +19,10 @@ public final class NotifyApi {
     }
 
     public void addTo(Router router) {
-        router.addSlow(
-                "POST",
-                "/v1/notify",
-                RouteAccess.WRITE,
-                request -> CompletableFuture.completedFuture(ApiResponse.json(200, Receivers.test(settings))));
+        router.addSlow("POST", "/v1/notify", RouteAccess.WRITE, request -> {
+            ObjectNode json = Json.object();
+            Receivers.test(settings).forEach(json::put);
+            return CompletableFuture.completedFuture(ApiResponse.json(200, json));
+        });
     }
 }

@@ -1,10 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -14,17 +15,12 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Pauses automatic failovers: of all clusters, of one, or of one server, which is in maintenance. Each pause ends by itself. */
 public final class PausesApi {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
     private static final Duration LONGEST = Duration.ofDays(30);
-
-    private record PauseAll(@JsonProperty("for") String duration) {}
-
-    private record Pause(@JsonProperty("for") String duration, @Nullable HostPort server) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -38,7 +34,7 @@ public final class PausesApi {
 
     public void addTo(Router router) {
         router.addAsync("PUT", "/v1/pause", request -> {
-                    Duration time = time(request.body(PauseAll.class).duration());
+                    Duration time = time(Json.body(request.body(), List.of("for")));
                     return writes.write(request, () -> service.pause("", null, time));
                 })
                 .addAsync("PUT", "/v1/clusters/{alias}/pause", this::pause);
@@ -52,17 +48,20 @@ public final class PausesApi {
                         ProblemKind.CONFLICT,
                         "the cluster '" + alias + "' is not watched, so that there are no automatic failovers"))
                 .servers();
-        Pause body = request.body(Pause.class);
-        HostPort server = body.server();
+        ObjectNode body = Json.body(request.body(), List.of("for", "server"));
+        HostPort server = Json.text(body, "server")
+                .map(text -> ClustersApi.parseMaster("server", text))
+                .orElse(null);
         if (server != null && !servers.contains(server)) {
             throw new HttpProblem(ProblemKind.CONFLICT, server + " is not one of the watched servers of " + alias);
         }
-        Duration time = time(body.duration());
+        Duration time = time(body);
         return writes.write(request, () -> service.pause(alias, server, time));
     }
 
     /** The length of a pause; zero if it ends now. */
-    private static Duration time(String text) {
+    private static Duration time(ObjectNode body) {
+        String text = Json.requiredText(body, "for");
         return Durations.parse(text)
                 .filter(time -> time.isZero() || (time.compareTo(SHORTEST) >= 0 && time.compareTo(LONGEST) <= 0))
                 .orElseThrow(() -> new HttpProblem(

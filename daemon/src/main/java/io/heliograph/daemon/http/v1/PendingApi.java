@@ -1,20 +1,18 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.Delivery;
-import io.heliograph.daemon.delivery.PendingHead;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * {@code GET /v1/pending}: the write sets that are not delivered yet, for each store of each member. At most
@@ -25,12 +23,8 @@ public final class PendingApi {
     private static final int MAX_HEADS = 1_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-    private record Pending(Map<String, List<PendingHead>> stores, List<String> truncated) {}
-
-    private record OfMember(String id, boolean reachable, @JsonUnwrapped @Nullable Pending pending) {}
-
     private final Delivery delivery;
-    private final GroupQuery<String, Pending> query;
+    private final GroupQuery<String, ObjectNode> query;
 
     public PendingApi(LocalNode node) {
         this.delivery = node.delivery();
@@ -47,20 +41,29 @@ public final class PendingApi {
                 "GET", "/v1/pending", request -> query.askAll("", TIMEOUT).thenApply(PendingApi::list));
     }
 
-    private Pending ownPending() {
-        Map<String, List<PendingHead>> stores = delivery.pending(MAX_HEADS);
-        return new Pending(
-                stores,
-                stores.entrySet().stream()
-                        .filter(store -> store.getValue().size() >= MAX_HEADS)
-                        .map(Map.Entry::getKey)
-                        .toList());
+    private ObjectNode ownPending() {
+        ObjectNode body = Json.object();
+        ObjectNode stores = body.putObject("stores");
+        ArrayNode truncated = body.putArray("truncated");
+        delivery.pending(MAX_HEADS).forEach((store, heads) -> {
+            if (heads.size() >= MAX_HEADS) {
+                truncated.add(store);
+            }
+            ArrayNode list = stores.putArray(store);
+            heads.forEach(head -> list.addObject()
+                    .put("head", head.head())
+                    .put("desired", head.desired().value())
+                    .put("delivered", head.delivered().value()));
+        });
+        return body;
     }
 
-    private static ApiResponse list(Map<GroupMember, Optional<Pending>> answers) {
-        List<OfMember> list = new ArrayList<>();
-        answers.forEach(
-                (member, answer) -> list.add(new OfMember(member.id(), answer.isPresent(), answer.orElse(null))));
+    private static ApiResponse list(Map<GroupMember, Optional<ObjectNode>> pending) {
+        ArrayNode list = Json.array();
+        pending.forEach((member, answer) -> {
+            ObjectNode node = list.addObject().put("id", member.id()).put("reachable", answer.isPresent());
+            answer.ifPresent(node::setAll);
+        });
         return ApiResponse.json(200, list);
     }
 }

@@ -1,10 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Problem;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
@@ -14,8 +17,6 @@ import java.util.List;
 
 /** {@code POST /v1/reload} and {@code GET /api/reload-configuration}: this node reads its configuration file again. */
 public final class ReloadApi {
-
-    private record Errors(List<String> problems) {}
 
     private final Reload reload;
 
@@ -30,10 +31,15 @@ public final class ReloadApi {
 
     private ApiResponse reload() {
         try {
-            return ApiResponse.json(200, reload.run());
+            Reload.Done done = reload.run();
+            ObjectNode body = Json.object();
+            body.set("applied", Json.array(done.applied()));
+            body.set("needsRestart", Json.array(done.needsRestart()));
+            return ApiResponse.json(200, body);
         } catch (ConfigurationException e) {
-            return ProblemKind.BAD_CONFIGURATION.response(
-                    "nothing was changed: " + String.join("; ", lines(e)), new Errors(lines(e)));
+            ObjectNode extra = Json.object();
+            extra.set("problems", Json.array(lines(e)));
+            return ProblemKind.BAD_CONFIGURATION.response("nothing was changed: " + String.join("; ", lines(e)), extra);
         } catch (IOException e) {
             throw new HttpProblem(ProblemKind.RELOAD_FAILED, "nothing was changed: " + e.getMessage());
         }
@@ -42,7 +48,7 @@ public final class ReloadApi {
     private ApiResponse reloadForOrchestrator() {
         try {
             reload.run();
-            return OrchestratorResponses.envelope(200, "OK", "Config reloaded", "");
+            return OrchestratorResponses.envelope(200, "OK", "Config reloaded", TextNode.valueOf(""));
         } catch (ConfigurationException e) {
             return OrchestratorResponses.error("Config not reloaded: " + String.join("; ", lines(e)));
         } catch (IOException e) {

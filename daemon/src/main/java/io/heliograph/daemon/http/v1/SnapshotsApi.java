@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
@@ -16,13 +17,6 @@ import java.util.concurrent.TimeUnit;
 public final class SnapshotsApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private record Taken(long snapshotIndex) {}
-
-    /**
-     * @param bytes the snapshot in base64
-     */
-    private record Saved(String node, String bytes) {}
 
     private final LocalNode node;
 
@@ -41,12 +35,16 @@ public final class SnapshotsApi {
 
     private ApiResponse takeSnapshot() {
         long index = await(node.log().takeSnapshot(), "cannot take a snapshot: ");
-        return ApiResponse.json(200, new Taken(index));
+        return ApiResponse.json(200, Json.object().put("snapshotIndex", index));
     }
 
     private ApiResponse saveSnapshot() {
         byte[] bytes = await(node.log().saveSnapshot(), "cannot save a snapshot: ");
-        return ApiResponse.json(200, new Saved(node.id(), Base64.getEncoder().encodeToString(bytes)));
+        return ApiResponse.json(
+                200,
+                Json.object()
+                        .put("node", node.id())
+                        .put("bytes", Base64.getEncoder().encodeToString(bytes)));
     }
 
     private static <T> T await(CompletableFuture<T> snapshot, String failure) {

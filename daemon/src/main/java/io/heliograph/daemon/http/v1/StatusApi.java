@@ -1,23 +1,23 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.daemon.http.v1.Headline.Statement;
-import io.heliograph.daemon.http.v1.NodesApi.Node;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.topology.Preference;
 import io.heliograph.daemon.topology.TopologyMonitor;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** {@code GET /v1/status}: the {@link Headline}, all problems, and the nodes that they were found in. */
 public final class StatusApi {
-
-    private record Status(
-            Statement headline, String others, List<Statement> problems, List<String> pauses, List<Node> nodes) {}
 
     private final LocalNode node;
     private final NodesApi nodes;
@@ -36,12 +36,25 @@ public final class StatusApi {
 
     /** Asks all nodes, and waits up to two seconds for silent ones. */
     public Map<Subject, Problem> problemsOfNodes() {
-        return Headline.ofNodes(nodes.all().join());
+        return Headline.ofNodes(list(nodes.all().join()));
     }
 
-    private Status status(List<Node> all) {
-        Headline headline = Headline.of(all, clusters());
-        return new Status(headline.worst(), headline.others(), headline.problems(), pauses(), all);
+    private static List<JsonNode> list(ArrayNode nodes) {
+        List<JsonNode> list = new ArrayList<>();
+        nodes.forEach(list::add);
+        return list;
+    }
+
+    private ObjectNode status(ArrayNode all) {
+        Headline headline = Headline.of(list(all), clusters());
+        ObjectNode json = Json.object();
+        json.set("headline", headline.worst().json());
+        json.put("others", headline.others());
+        ArrayNode problems = json.putArray("problems");
+        headline.problems().forEach(problem -> problems.add(problem.json()));
+        json.set("pauses", Json.array(pauses()));
+        json.set("nodes", all);
+        return json;
     }
 
     /** Whoever forgets a pause sees it here. */

@@ -1,9 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.AccessToken;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Role;
@@ -16,6 +14,7 @@ import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
@@ -26,10 +25,8 @@ import io.heliograph.daemon.masters.WriteService;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -39,33 +36,6 @@ import org.jspecify.annotations.Nullable;
 public final class TokensApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-
-    /**
-     * @param clusters null for all
-     * @param hash null lets the node generate the secret
-     */
-    private record NewToken(
-            String name,
-            String role,
-            @Nullable List<String> clusters,
-            @Nullable String expiresIn,
-            @Nullable String hash) {}
-
-    /**
-     * @param token null if the client gave the hash
-     */
-    private record Created(
-            String name, String role, List<String> clusters, @JsonInclude(NON_NULL) @Nullable String token) {}
-
-    /**
-     * @param origin null for a token in this node's tokens file
-     */
-    private record Listed(
-            String name, String role, List<String> clusters, boolean inFile, @JsonUnwrapped @Nullable Origin origin) {}
-
-    private record Origin(String createdBy, Instant created, @Nullable Instant expires, boolean expired) {}
-
-    private record Revoked(String name, List<String> notAsked) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -110,42 +80,48 @@ public final class TokensApi {
     }
 
     private ApiResponse list() {
-        List<Listed> list = new ArrayList<>();
+        ArrayNode list = Json.array();
         accepted.ofFile()
-                .forEach(
-                        (name, token) -> list.add(new Listed(name, token.role().word(), token.clusters(), true, null)));
-        for (AccessToken token : ofGroup().values()) {
-            Origin origin = new Origin(
-                    token.createdBy(),
-                    Instant.ofEpochMilli(token.createdAt()),
-                    token.expiresAt() == 0 ? null : Instant.ofEpochMilli(token.expiresAt()),
-                    token.isExpired(clock.millis()));
-            list.add(new Listed(token.name(), token.role(), token.clusters(), false, origin));
-        }
+                .forEach((name, token) -> list.add(
+                        json(name, token.role().word(), token.clusters()).put("inFile", true)));
+        ofGroup()
+                .values()
+                .forEach(token -> list.add(json(token.name(), token.role(), token.clusters())
+                        .put("inFile", false)
+                        .put("createdBy", token.createdBy())
+                        .put("created", time(token.createdAt()))
+                        .put("expires", token.expiresAt() == 0 ? null : time(token.expiresAt()))
+                        .put("expired", token.isExpired(clock.millis()))));
         return ApiResponse.json(200, list);
     }
 
+    private static ObjectNode json(String name, String role, List<String> clusters) {
+        ObjectNode json = Json.object().put("name", name).put("role", role);
+        json.set("clusters", Json.array(clusters));
+        return json;
+    }
+
+    private static String time(long millis) {
+        return Instant.ofEpochMilli(millis).toString();
+    }
+
     private ApiResponse create(ApiRequest request) {
-        NewToken body = request.body(NewToken.class);
-        String name = body.name();
+        ObjectNode body = Json.body(request.body(), List.of("name", "role", "clusters", "expiresIn", "hash"));
+        String name = Json.requiredText(body, "name");
         HttpProblem.valid("", () -> {
             TokensFile.checkName(name);
             return name;
         });
-        Role role = Role.of(body.role())
+        Role role = Role.of(Json.requiredText(body, "role"))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "role should be read, write or admin"));
-        List<String> clusters = Objects.requireNonNullElse(body.clusters(), List.of());
-        if (body.clusters() != null && clusters.isEmpty()) {
-            // would allow all clusters, although the client may have meant none
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field clusters should be a list with values");
-        }
+        List<String> clusters = Json.texts(body, "clusters");
         if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(TokensFile::isClusters)) {
             throw new HttpProblem(
                     ProblemKind.BAD_REQUEST,
                     "clusters " + TokensFile.CLUSTERS + ", at most " + AccessToken.MAX_CLUSTERS + " of them");
         }
         long now = clock.millis();
-        long expiresAt = Optional.ofNullable(body.expiresIn())
+        long expiresAt = Json.text(body, "expiresIn")
                 .map(text -> now
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
@@ -161,7 +137,7 @@ public final class TokensApi {
             }
         });
         String secret = SecretHash.generate();
-        Optional<String> given = Optional.ofNullable(body.hash());
+        Optional<String> given = Json.text(body, "hash");
         SecretHash hash = given.map(text -> HttpProblem.valid("hash ", () -> SecretHash.parse(text)))
                 .orElseGet(() -> SecretHash.ofGenerated(secret));
         AccessToken token = new AccessToken(
@@ -170,8 +146,11 @@ public final class TokensApi {
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
-        String bearer = given.isEmpty() ? Tokens.bearer(name, secret) : null;
-        return ApiResponse.json(200, new Created(name, role.word(), clusters, bearer));
+        ObjectNode created = json(name, role.word(), clusters);
+        if (given.isEmpty()) {
+            created.put("token", Tokens.bearer(name, secret));
+        }
+        return ApiResponse.json(200, created);
     }
 
     private ApiResponse revoke(ApiRequest request) {
@@ -201,11 +180,14 @@ public final class TokensApi {
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
-        List<String> notAsked = inFiles.entrySet().stream()
-                .filter(each -> each.getValue().isEmpty())
-                .map(Map.Entry::getKey)
-                .toList();
-        return ApiResponse.json(200, new Revoked(name, notAsked));
+        ObjectNode revoked = Json.object().put("name", name);
+        revoked.set(
+                "notAsked",
+                Json.array(inFiles.entrySet().stream()
+                        .filter(each -> each.getValue().isEmpty())
+                        .map(Map.Entry::getKey)
+                        .toList()));
+        return ApiResponse.json(200, revoked);
     }
 
     /** Whether it can always create other tokens. */

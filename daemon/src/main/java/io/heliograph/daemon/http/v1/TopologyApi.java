@@ -1,9 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverWishes;
 import io.heliograph.command.Move;
@@ -13,8 +11,8 @@ import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.ProblemKind.Outcome;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -44,6 +42,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -56,100 +55,6 @@ public final class TopologyApi {
     private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
     private static final Duration LAST_LOOK = Duration.ofMillis(500);
-
-    /** The nodes look about once a second, and need some seconds to be sure that a master is gone. */
-    private static final Duration LEAST_LOSS = Duration.ofSeconds(3);
-
-    private static final Duration MOST_LOSS = Duration.ofSeconds(50);
-
-    /** A null component leaves that setting unchanged. */
-    private record WatchRequest(
-            @Nullable String kind,
-            List<HostPort> servers,
-            @Nullable Boolean failover,
-            @Nullable List<HostPort> never,
-            @Nullable String mayLose,
-            @Nullable List<HostPort> prefer,
-            @Nullable Boolean onlyHere,
-            boolean force) {}
-
-    private record DiscoverRequest(
-            @Nullable String kind,
-            List<HostPort> servers,
-            @Nullable List<HostPort> watched,
-            @Nullable List<HostPort> allowed,
-            @Nullable String alias) {}
-
-    /**
-     * @param register has no effect; hooks send the same body to {@code failover} if the cluster is not watched
-     */
-    private record ObserveRequest(HostPort master, boolean register, @Nullable Long generation) {}
-
-    private record Discovered(List<HostPort> notAsked, List<String> warnings, List<DiscoveredServer> servers) {}
-
-    private record DiscoveredServer(
-            Observation.State state,
-            boolean writable,
-            @Nullable HostPort source,
-            boolean receiving,
-            String note,
-            HostPort server) {}
-
-    /** A watched cluster. {@code openapi.yaml} describes the fields of this record and the next three. */
-    private record WatchedCluster(
-            Watch.Kind kind,
-            HostPort master,
-            boolean blank,
-            boolean automaticFailover,
-            @Nullable String mayLose,
-            @Nullable Instant failoverWaitsUntil,
-            String waitsFor,
-            @JsonUnwrapped @Nullable ClusterCondition condition,
-            @JsonInclude(NON_NULL) @Nullable LastMove move,
-            List<WatchedServer> servers,
-            @Nullable String pausedUntil,
-            @Nullable HostPort next,
-            String nextReason,
-            boolean onlyHere,
-            List<HostPort> prefer) {}
-
-    private record LastMove(List<HostPort> differing, HostPort from, HostPort to, Move.Phase phase, String reason) {
-
-        static LastMove of(Move move) {
-            List<HostPort> differing = move.phase() == Move.Phase.DONE ? move.differing() : List.of();
-            return new LastMove(differing, move.from(), move.to(), move.phase(), move.reason());
-        }
-    }
-
-    private record WatchedServer(
-            HostPort server,
-            boolean eligible,
-            String obstacle,
-            boolean known,
-            @Nullable Integer lagSeconds,
-            Map<String, Observed> observations,
-            @Nullable String place) {}
-
-    private record Observed(
-            Observation.State state,
-            boolean writable,
-            @Nullable HostPort source,
-            boolean receiving,
-            long ageMillis,
-            long sinceMillis,
-            String note) {
-
-        static Observed of(Observation seen) {
-            return new Observed(
-                    seen.state(),
-                    seen.writable(),
-                    seen.source(),
-                    seen.receiving(),
-                    seen.ageMillis(),
-                    seen.sinceMillis(),
-                    seen.note());
-        }
-    }
 
     private final LocalNode node;
     private final Topology topology;
@@ -182,13 +87,12 @@ public final class TopologyApi {
         HostPort master = node.cluster(request.path("alias")).master().address();
         Watch.Kind usual =
                 node.cluster(request.path("alias")).watch().map(Watch::kind).orElse(Watch.Kind.MYSQL);
-        WatchRequest named = request.body(WatchRequest.class);
-        Watch.Kind kind = kind(named.kind, usual);
+        Servers named = Servers.parse(request, usual, "failover", "never", "mayLose", "prefer", "onlyHere", "force");
         try {
             if (!named.servers.contains(master)) {
                 throw new IllegalArgumentException("the servers do not include the master, " + master);
             }
-            new Watch(kind, named.servers, List.of());
+            new Watch(named.kind, named.servers, List.of());
             for (HostPort server : Objects.requireNonNullElse(named.never, List.<HostPort>of())) {
                 if (!named.servers.contains(server)) {
                     throw new IllegalArgumentException(
@@ -206,12 +110,12 @@ public final class TopologyApi {
         String alias = request.path("alias");
         FailoverPolicy policy;
         List<String> warnings;
-        try (NamedServers.Request unused = topology.named().name(alias, kind, named.servers)) {
-            policy = policy(node.cluster(alias), kind, named);
-            warnings = openAccounts(kind, named.servers);
+        try (NamedServers.Request unused = topology.named().name(alias, named.kind, named.servers)) {
+            policy = policy(node.cluster(alias), named);
+            warnings = openAccounts(named);
         }
         return writes.write(request, () -> {
-            WriteOutcome watched = service.watch(alias, kind, named.servers);
+            WriteOutcome watched = service.watch(alias, named.kind, named.servers);
             WriteOutcome allowed = watched instanceof WriteOutcome.Committed && policy != null
                     ? service.setPolicy(alias, policy)
                     : watched;
@@ -228,11 +132,17 @@ public final class TopologyApi {
     }
 
     /** Accounts of this node that whoever gets the password can use from everywhere. */
-    private List<String> openAccounts(Watch.Kind kind, List<HostPort> servers) {
-        if (!topology.observer().kinds().contains(kind)) {
+    private List<String> openAccounts(Servers named) {
+        if (!topology.observer().kinds().contains(named.kind)) {
             return List.of();
         }
-        return topology.observer().find(kind, List.of(), servers, List.of()).join().servers().values().stream()
+        return topology
+                .observer()
+                .find(named.kind, List.of(), named.servers, List.of())
+                .join()
+                .servers()
+                .values()
+                .stream()
                 .map(Observation::account)
                 .filter(account -> account.endsWith("@%"))
                 .distinct()
@@ -242,8 +152,7 @@ public final class TopologyApi {
     }
 
     /** Returns the new failover policy, or null if the request does not change it. Other servers need another one. */
-    private @Nullable FailoverPolicy policy(RegisteredCluster cluster, Watch.Kind kind, WatchRequest named) {
-        Duration loss = named.mayLose == null ? null : loss(named.mayLose);
+    private @Nullable FailoverPolicy policy(RegisteredCluster cluster, Servers named) {
         FailoverPolicy before = cluster.policy();
         boolean isAutomatic = named.failover == null ? before.isAutomatic() : named.failover;
         boolean isSame = cluster.watch()
@@ -255,15 +164,16 @@ public final class TopologyApi {
         if (named.failover == null && named.never == null && named.mayLose == null && (isSame || !isAutomatic)) {
             return null;
         }
-        long mayLose = loss != null ? loss.toMillis() : named.failover == null ? before.mayLoseMillis() : 0;
+        long mayLose =
+                named.mayLose != null ? named.mayLose.toMillis() : named.failover == null ? before.mayLoseMillis() : 0;
         List<HostPort> never = named.never == null ? before.never() : named.never;
         if (!isAutomatic) {
             return new FailoverPolicy(SemiSync.NONE, never, 0);
         }
         List<String> problems = new ArrayList<>();
-        RegisteredCluster next = cluster.withWatch(new Watch(kind, named.servers, List.of()));
+        RegisteredCluster next = cluster.withWatch(new Watch(named.kind, named.servers, List.of()));
         FailoverPolicy policy =
-                moves.planner(cluster.alias()).failoverPolicy(next, never, mayLose, named.force, problems);
+                moves.planner(cluster.alias()).failoverPolicy(next, never, mayLose, named.isForced, problems);
         if (!problems.isEmpty()) {
             throw new HttpProblem(
                     ProblemKind.CONFLICT, "no automatic failover is possible: " + String.join("; ", problems));
@@ -272,57 +182,106 @@ public final class TopologyApi {
         return named.failover == null ? policy.failedOver(before.lastAt()) : policy;
     }
 
-    /**
-     * @param usual type of database if the request names none
-     */
-    private static Watch.Kind kind(@Nullable String text, Watch.Kind usual) {
-        return switch (Objects.requireNonNullElse(text, usual.name()).toLowerCase(Locale.ROOT)) {
-            case "mysql", "mariadb" -> Watch.Kind.MYSQL;
-            case "postgresql" -> Watch.Kind.POSTGRESQL;
-            default -> throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST, "kind should be mysql, mariadb or postgresql, not '" + text + "'");
-        };
-    }
+    /** Servers in the body of a request. */
+    private record Servers(
+            String alias,
+            Watch.Kind kind,
+            List<HostPort> servers,
+            List<HostPort> watched,
+            List<HostPort> allowed,
+            @Nullable Boolean failover,
+            @Nullable List<HostPort> never,
+            @Nullable Duration mayLose,
+            @Nullable List<HostPort> prefer,
+            @Nullable Boolean onlyHere,
+            boolean isForced) {
 
-    private static Duration loss(String text) {
-        return Durations.parse(text)
-                .filter(loss -> loss.compareTo(LEAST_LOSS) >= 0 && loss.compareTo(MOST_LOSS) <= 0)
-                .orElseThrow(() -> new HttpProblem(
-                        ProblemKind.BAD_REQUEST,
-                        "mayLose should be a time from " + Durations.text(LEAST_LOSS) + " to "
-                                + Durations.text(MOST_LOSS) + ", such as 5s, not '" + text + "'"));
+        /** The nodes look about once a second, and need some seconds to be sure that a master is gone. */
+        private static final Duration LEAST_LOSS = Duration.ofSeconds(3);
+
+        private static final Duration MOST_LOSS = Duration.ofSeconds(50);
+
+        /**
+         * @param usual type of database if the request names none
+         */
+        static Servers parse(ApiRequest request, Watch.Kind usual, String... more) {
+            List<String> fields = new ArrayList<>(List.of("kind", "servers"));
+            fields.addAll(List.of(more));
+            ObjectNode body = Json.body(request.body(), fields);
+            String text = Json.text(body, "kind").orElse(usual.name());
+            Watch.Kind kind =
+                    switch (text.toLowerCase(Locale.ROOT)) {
+                        case "mysql", "mariadb" -> Watch.Kind.MYSQL;
+                        case "postgresql" -> Watch.Kind.POSTGRESQL;
+                        default -> throw new HttpProblem(
+                                ProblemKind.BAD_REQUEST,
+                                "kind should be mysql, mariadb or postgresql, not '" + text + "'");
+                    };
+            return new Servers(
+                    Json.text(body, "alias").orElse(""),
+                    kind,
+                    addresses(body, "servers"),
+                    addresses(body, "watched"),
+                    addresses(body, "allowed"),
+                    body.hasNonNull("failover") ? Json.flag(body, "failover") : null,
+                    body.hasNonNull("never") ? addresses(body, "never") : null,
+                    Json.text(body, "mayLose").map(Servers::loss).orElse(null),
+                    body.hasNonNull("prefer") ? addresses(body, "prefer") : null,
+                    body.hasNonNull("onlyHere") ? Json.flag(body, "onlyHere") : null,
+                    Json.flag(body, "force"));
+        }
+
+        private static Duration loss(String text) {
+            return Durations.parse(text)
+                    .filter(loss -> loss.compareTo(LEAST_LOSS) >= 0 && loss.compareTo(MOST_LOSS) <= 0)
+                    .orElseThrow(() -> new HttpProblem(
+                            ProblemKind.BAD_REQUEST,
+                            "mayLose should be a time from " + Durations.text(LEAST_LOSS) + " to "
+                                    + Durations.text(MOST_LOSS) + ", such as 5s, not '" + text + "'"));
+        }
+
+        private static List<HostPort> addresses(ObjectNode body, String field) {
+            List<HostPort> addresses = new ArrayList<>();
+            try {
+                body.path(field).forEach(server -> addresses.add(HostPort.parse(server.asText())));
+            } catch (IllegalArgumentException e) {
+                throw new HttpProblem(ProblemKind.BAD_REQUEST, String.valueOf(e.getMessage()));
+            }
+            return addresses;
+        }
     }
 
     /** Finds the servers of a cluster. */
     private CompletableFuture<ApiResponse> discover(ApiRequest request) {
-        DiscoverRequest named = request.body(DiscoverRequest.class);
-        Watch.Kind kind = kind(named.kind, Watch.Kind.MYSQL);
-        if (!topology.observer().kinds().contains(kind)) {
+        Servers named = Servers.parse(request, Watch.Kind.MYSQL, "watched", "allowed", "alias");
+        if (!topology.observer().kinds().contains(named.kind)) {
             throw new HttpProblem(
                     ProblemKind.BAD_REQUEST,
-                    "node " + node.id() + " has no login for " + kind.name().toLowerCase(Locale.ROOT)
-                            + ": see topology in its configuration");
+                    "node " + node.id() + " has no login for "
+                            + named.kind.name().toLowerCase(Locale.ROOT) + ": see topology in its configuration");
         }
-        List<HostPort> watched = Objects.requireNonNullElse(named.watched, List.of());
-        List<HostPort> allowed = Objects.requireNonNullElse(named.allowed, List.of());
-        List<HostPort> all =
-                Stream.of(named.servers, watched, allowed).flatMap(List::stream).toList();
-        NamedServers.Request logins = topology.named().name(Objects.requireNonNullElse(named.alias, ""), kind, all);
+        List<HostPort> all = Stream.of(named.servers, named.watched, named.allowed)
+                .flatMap(List::stream)
+                .toList();
+        NamedServers.Request allowed = topology.named().name(named.alias, named.kind, all);
         return topology.observer()
-                .find(kind, named.servers, watched, allowed)
-                .whenComplete((found, failure) -> logins.close())
+                .find(named.kind, named.servers, named.watched, named.allowed)
+                .whenComplete((found, failure) -> allowed.close())
                 .thenApply(found -> {
-                    List<DiscoveredServer> servers = new ArrayList<>();
-                    found.servers()
-                            .forEach((server, seen) -> servers.add(new DiscoveredServer(
-                                    seen.state(),
-                                    seen.writable(),
-                                    seen.source(),
-                                    seen.receiving(),
-                                    seen.note(),
-                                    server)));
-                    return ApiResponse.json(
-                            200, new Discovered(List.copyOf(found.notAsked()), List.copyOf(found.warnings()), servers));
+                    ObjectNode json = Json.object();
+                    json.set(
+                            "notAsked",
+                            Json.array(found.notAsked().stream()
+                                    .map(HostPort::toString)
+                                    .toList()));
+                    json.set("warnings", Json.array(found.warnings()));
+                    ArrayNode servers = json.putArray("servers");
+                    found.servers().forEach((server, observation) -> {
+                        ObjectNode each = json(observation);
+                        each.remove(List.of("ageMillis", "sinceMillis"));
+                        servers.add(each.put("server", server.toString()));
+                    });
+                    return ApiResponse.json(200, json);
                 });
     }
 
@@ -336,8 +295,8 @@ public final class TopologyApi {
 
     /** For hooks: responds when the nodes have published the named master, or with the reason why not. */
     private CompletableFuture<ApiResponse> observe(ApiRequest request) {
-        ObserveRequest body = request.body(ObserveRequest.class);
-        HostPort master = body.master();
+        ObjectNode body = Json.body(request.body(), List.of("master", "register", "generation"));
+        HostPort master = ClustersApi.parseMaster("master", Json.requiredText(body, "master"));
         // a node that is cut off, or has just started, knows neither which clusters are watched nor their masters
         boolean isCurrent = node.log()
                 .catchUp(CATCH_UP)
@@ -348,7 +307,7 @@ public final class TopologyApi {
         }
         String alias = service.aliasOf(request.path("alias"), master);
         Watch watch = watched(alias);
-        long generation = Objects.requireNonNullElse(body.generation(), 0L);
+        long generation = ClustersApi.generation(body);
         if (!topology.observer().kinds().contains(watch.kind())) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_CLUSTER,
@@ -372,7 +331,8 @@ public final class TopologyApi {
     }
 
     private static ApiResponse notAvailable() {
-        return ProblemKind.NOT_AVAILABLE.response("this node does not reach a leader", Outcome.REFUSED);
+        return ProblemKind.NOT_AVAILABLE.response(
+                "this node does not reach a leader", Json.object().put("outcome", "refused"));
     }
 
     /** Changes no master: it is rejected if another one was published since. */
@@ -412,74 +372,95 @@ public final class TopologyApi {
                 cluster.isMoving() || cluster.policy().isAutomatic()
                         ? moves.waitsFor(alias)
                         : CompletableFuture.completedFuture("");
-        return topology.observations()
-                .ofAll(Set.of(alias))
-                .thenCombine(
-                        waitsFor,
-                        (reports, reason) -> ApiResponse.json(200, describe(cluster, watch, reports, reason)));
+        return topology.observations().ofAll(Set.of(alias)).thenCombine(waitsFor, (reports, reason) -> {
+            ObjectNode json = Json.object();
+            json.put("kind", watch.kind().name().toLowerCase(Locale.ROOT));
+            json.put("master", cluster.master().address().toString());
+            json.put("blank", node.machine().state().isBlank(cluster));
+            json.put("automaticFailover", cluster.policy().isAutomatic());
+            long mayLose = cluster.policy().mayLoseMillis();
+            json.put("mayLose", mayLose == 0 ? null : Durations.text(Duration.ofMillis(mayLose)));
+            Instant until = MoveExecutor.waitsUntil(cluster.policy());
+            boolean isWaiting = cluster.policy().isAutomatic() && until.isAfter(Instant.now());
+            json.put("failoverWaitsUntil", isWaiting ? until.toString() : null);
+            json.put("waitsFor", reason);
+            describe(topology.monitor(), alias, json);
+            Move move = cluster.moveOrNull();
+            if (move != null) {
+                ObjectNode last = json.putObject("move");
+                last.set(
+                        "differing",
+                        Json.array((move.phase() == Move.Phase.DONE ? move.differing() : List.<HostPort>of())
+                                .stream().map(HostPort::toString).toList()));
+                last.put("from", move.from().toString())
+                        .put("to", move.to().toString())
+                        .put("phase", move.phase().name().toLowerCase(Locale.ROOT))
+                        .put("reason", move.reason());
+            }
+            Map<String, Map<HostPort, Observation>> byNode = new LinkedHashMap<>();
+            reports.forEach((member, report) ->
+                    byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
+            ArrayNode servers = json.putArray("servers");
+            Successors successors = TopologyMonitor.successors(cluster, byNode.values());
+            Preference preference = Preference.of(cluster, reports.values());
+            watch.servers()
+                    .forEach(server -> servers.add(
+                            describe(server, cluster, successors, byNode).put("place", place(server, reports))));
+            long paused = Math.max(
+                    node.machine().state().pausedUntil(), cluster.wishes().pausedUntil(null));
+            json.put("pausedUntil", paused > System.currentTimeMillis() ? Preference.text(paused) : null);
+            HostPort next = preference.best(successors.able());
+            json.put("next", next == null ? null : next.toString());
+            json.put("nextReason", next == null ? "" : preference.reason(next));
+            json.put("onlyHere", cluster.wishes().isLocal());
+            json.set(
+                    "prefer",
+                    Json.array(cluster.wishes().preferred().stream()
+                            .map(HostPort::toString)
+                            .toList()));
+            return ApiResponse.json(200, json);
+        });
     }
 
-    private WatchedCluster describe(
-            RegisteredCluster cluster, Watch watch, Map<GroupMember, Report> reports, String waitsFor) {
-        Map<String, Map<HostPort, Observation>> byNode = new LinkedHashMap<>();
-        reports.forEach(
-                (member, report) -> byNode.put(member.id(), report.clusters().getOrDefault(cluster.alias(), Map.of())));
-        Successors successors = TopologyMonitor.successors(cluster, byNode.values());
-        Preference preference = Preference.of(cluster, reports.values());
-        HostPort next = preference.best(successors.able());
-        FailoverPolicy policy = cluster.policy();
-        Instant cooldownEnd = MoveExecutor.waitsUntil(policy);
-        long paused =
-                Math.max(node.machine().state().pausedUntil(), cluster.wishes().pausedUntil(null));
-        Move move = cluster.moveOrNull();
-        return new WatchedCluster(
-                watch.kind(),
-                cluster.master().address(),
-                node.machine().state().isBlank(cluster),
-                policy.isAutomatic(),
-                policy.mayLoseMillis() == 0 ? null : Durations.text(Duration.ofMillis(policy.mayLoseMillis())),
-                policy.isAutomatic() && cooldownEnd.isAfter(Instant.now()) ? cooldownEnd : null,
-                waitsFor,
-                ClusterCondition.of(topology.monitor(), cluster.alias(), false).orElse(null),
-                move == null ? null : LastMove.of(move),
-                watch.servers().stream()
-                        .map(server -> describe(server, watch, successors, byNode, place(server, reports)))
-                        .toList(),
-                paused > System.currentTimeMillis() ? Preference.text(paused) : null,
-                next,
-                next == null ? "" : preference.reason(next),
-                cluster.wishes().isLocal(),
-                cluster.wishes().preferred());
+    /** Adds the condition of a watched cluster. */
+    static void describe(TopologyMonitor monitor, String alias, ObjectNode json) {
+        monitor.status(alias).ifPresent(status -> {
+            json.put("condition", status.condition().text());
+            json.put("severity", status.condition().severity().text());
+            json.put("since", status.since().toString());
+            json.put("message", status.message());
+            json.put("command", status.command(alias));
+            HostPort proposal = status.proposal();
+            json.put("proposal", proposal == null ? null : proposal.toString());
+        });
     }
 
-    private static WatchedServer describe(
+    private static ObjectNode describe(
             HostPort server,
-            Watch watch,
+            RegisteredCluster cluster,
             Successors successors,
-            Map<String, Map<HostPort, Observation>> byNode,
-            @Nullable String place) {
-        Integer lag = byNode.values().stream()
+            Map<String, Map<HostPort, Observation>> byNode) {
+        ObjectNode json = Json.object().put("server", server.toString());
+        json.put("eligible", successors.able().contains(server));
+        json.put("obstacle", successors.get(server).map(Successor::obstacle).orElse(""));
+        json.put("known", cluster.watch().orElseThrow().eligible().contains(server));
+        OptionalInt lag = byNode.values().stream()
                 .flatMap(report -> Stream.ofNullable(report.get(server)))
                 .filter(Observation::isSeen)
                 .min(Comparator.comparingLong(Observation::ageMillis))
                 .map(at -> at.server().lagSeconds())
                 .filter(seconds -> seconds >= 0)
-                .orElse(null);
-        Map<String, Observed> observations = new LinkedHashMap<>();
+                .map(OptionalInt::of)
+                .orElse(OptionalInt.empty());
+        json.put("lagSeconds", lag.isPresent() ? lag.getAsInt() : null);
+        ObjectNode seen = json.putObject("observations");
         byNode.forEach((id, report) -> {
             Observation observation = report.get(server);
             if (observation != null) {
-                observations.put(id, Observed.of(observation));
+                seen.set(id, json(observation));
             }
         });
-        return new WatchedServer(
-                server,
-                successors.able().contains(server),
-                successors.get(server).map(Successor::obstacle).orElse(""),
-                watch.eligible().contains(server),
-                lag,
-                observations,
-                place);
+        return json;
     }
 
     /** The node that is next to a server; null if another one is as near. */
@@ -495,5 +476,20 @@ public final class TopologyApi {
                                         near.get(1).getValue().distances().getOrDefault(server, 0L)))
                 ? null
                 : near.get(0).getKey().id();
+    }
+
+    private static ObjectNode json(Observation observation) {
+        return Json.object()
+                .put("state", observation.state().name().toLowerCase(Locale.ROOT))
+                .put("writable", observation.writable())
+                .put(
+                        "source",
+                        observation.source() == null
+                                ? null
+                                : observation.source().toString())
+                .put("receiving", observation.receiving())
+                .put("ageMillis", observation.ageMillis())
+                .put("sinceMillis", observation.sinceMillis())
+                .put("note", observation.note());
     }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.write;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.Delivery;
@@ -79,16 +80,17 @@ public record LocalNode(
         }
     }
 
-    /**
-     * How old this node's state can be: a node without a quorum may have missed later changes.
-     *
-     * @param asOf time of the node's last contact with a majority; its state includes at least what was committed before
-     */
-    public record Age(boolean quorum, Instant asOf) {}
-
-    public Age age() {
+    /** Adds how old the state can be: a node without a quorum may have missed later changes. */
+    public ObjectNode addAge(ObjectNode json) {
         RaftStatus status = log.status();
-        return new Age(
-                status.hasQuorum(), Instant.now().minus(status.lastContact()).truncatedTo(ChronoUnit.MILLIS));
+        return json.put("quorum", status.hasQuorum()).put("asOf", asOf(status));
+    }
+
+    /** Time of the node's last contact with a majority; its state includes at least what was committed before. */
+    public static String asOf(RaftStatus status) {
+        return Instant.now()
+                .minus(status.lastContact())
+                .truncatedTo(ChronoUnit.MILLIS)
+                .toString();
     }
 }

@@ -1,10 +1,7 @@
 package io.heliograph.daemon.http.write;
 
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_EMPTY;
-import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_NULL;
-
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.daemon.auth.Caller;
@@ -12,8 +9,8 @@ import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
-import io.heliograph.daemon.http.server.ProblemKind.Outcome;
 import io.heliograph.daemon.http.write.WaitOptions.Level;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteOutcome.Committed;
@@ -22,13 +19,10 @@ import io.heliograph.daemon.masters.WriteOutcome.Unavailable;
 import io.heliograph.daemon.masters.WriteOutcome.Unknown;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
-import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.LinkedHashMap;
-import java.util.List;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,7 +31,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles writes: commits the write, then waits for its delivery if the client asked for that, and renders the response of
@@ -62,28 +55,7 @@ public final class WriteHandler {
      *
      * @param heads head key to revision
      */
-    private record Delivered(Map<String, Revision> heads, long timeoutMillis) {}
-
-    /**
-     * Response to a committed write.
-     *
-     * @param delivered member to store to whether it holds the write; a member that reported nothing has no stores
-     * @param unreachable members that did not respond; null if the client did not wait
-     */
-    private record Written(
-            Revision revision,
-            String outcome,
-            boolean changed,
-            List<Entry> entries,
-            @JsonInclude(NON_EMPTY) List<String> deleted,
-            @JsonInclude(NON_EMPTY) List<String> warnings,
-            Map<String, Map<String, Boolean>> delivered,
-            @JsonInclude(NON_NULL) @Nullable Collection<String> unreachable) {}
-
-    /**
-     * @param actual the master, if the client expected another one
-     */
-    private record Refusal(@JsonUnwrapped Outcome outcome, @JsonInclude(NON_NULL) @Nullable HostPort actual) {}
+    private record Delivered(Map<String, Long> heads, long timeoutMillis) {}
 
     private final Semaphore permits = new Semaphore(MAX_WAITS);
     private final Set<DeliveryWait> waits = ConcurrentHashMap.newKeySet();
@@ -103,14 +75,18 @@ public final class WriteHandler {
     }
 
     private CompletableFuture<Map<String, Boolean>> delivered(Delivered question) {
+        Map<String, Revision> heads = new HashMap<>();
+        question.heads.forEach((head, revision) -> heads.put(head, new Revision(revision)));
         return node.delivery()
-                .await(question.heads, Duration.ofMillis(question.timeoutMillis))
+                .await(heads, Duration.ofMillis(question.timeoutMillis))
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("too many requests wait")));
     }
 
     private CompletableFuture<Map<String, Boolean>> ask(
             GroupMember member, Map<String, Revision> heads, Duration timeout) {
-        return delivered.ask(member.id(), new Delivered(heads, timeout.toMillis()), timeout.plus(ROUND_TRIP));
+        Map<String, Long> revisions = new HashMap<>();
+        heads.forEach((head, revision) -> revisions.put(head, revision.value()));
+        return delivered.ask(member.id(), new Delivered(revisions, timeout.toMillis()), timeout.plus(ROUND_TRIP));
     }
 
     /**
@@ -165,7 +141,7 @@ public final class WriteHandler {
         if (!permits.tryAcquire()) {
             return CompletableFuture.completedFuture(ProblemKind.NOT_AVAILABLE.response(
                     MAX_WAITS + " writes are waiting for their delivery already; try again, or with wait=committed",
-                    Outcome.REFUSED));
+                    Json.object().put("outcome", "refused")));
         }
         CompletableFuture<ApiResponse> response;
         try {
@@ -190,8 +166,11 @@ public final class WriteHandler {
         }
         return wait.start()
                 .whenComplete((reached, failure) -> waits.remove(wait))
-                .thenApply(reached ->
-                        ApiResponse.json(reached ? 200 : 202, written(committed, wait.known(), wait.unreachable())));
+                .thenApply(reached -> {
+                    ObjectNode body = json(committed, wait.known());
+                    body.set("unreachable", Json.array(wait.unreachable()));
+                    return ApiResponse.json(reached ? 200 : 202, body);
+                });
     }
 
     /** Ends every wait with 202; later writes do not wait. */
@@ -202,40 +181,61 @@ public final class WriteHandler {
 
     /** Renders the outcome of a write that does not wait for its delivery. */
     public ApiResponse render(WriteOutcome outcome) {
-        return outcome instanceof Committed committed
-                ? ApiResponse.json(200, written(committed, Map.of(), null))
-                : problem(outcome);
+        if (!(outcome instanceof Committed committed)) {
+            return problem(outcome);
+        }
+        return ApiResponse.json(200, json(committed, Map.of()));
     }
 
     /**
+     * Lists every member, without stores if nothing is known of it.
+     *
      * @param known what members reported during a wait
      */
-    private Written written(
-            Committed committed, Map<String, Map<String, Boolean>> known, @Nullable Collection<String> unreachable) {
-        Map<String, Map<String, Boolean>> stores = new LinkedHashMap<>();
-        node.log().members().forEach(member -> stores.put(member.id(), Map.of()));
-        stores.put(node.id(), node.delivery().delivered(committed.heads()));
-        stores.putAll(known);
-        return new Written(
-                committed.revision(),
-                "committed",
-                committed.changed(),
-                committed.entries(),
-                committed.deleted(),
-                committed.warnings(),
-                stores,
-                unreachable);
+    private ObjectNode json(Committed committed, Map<String, Map<String, Boolean>> known) {
+        ObjectNode body = Json.object()
+                .put("revision", committed.revision().value())
+                .put("outcome", "committed")
+                .put("changed", committed.changed());
+        ArrayNode entries = body.putArray("entries");
+        committed.entries().forEach(entry -> entries.add(entry(entry)));
+        if (!committed.deleted().isEmpty()) {
+            body.set("deleted", Json.array(committed.deleted()));
+        }
+        if (!committed.warnings().isEmpty()) {
+            body.set("warnings", Json.array(committed.warnings()));
+        }
+        ObjectNode nodes = body.putObject("delivered");
+        node.log().members().forEach(member -> nodes.putObject(member.id()));
+        putStores(nodes, node.id(), node.delivery().delivered(committed.heads()));
+        known.forEach((id, stores) -> putStores(nodes, id, stores));
+        return body;
+    }
+
+    private static void putStores(ObjectNode nodes, String id, Map<String, Boolean> stores) {
+        ObjectNode json = nodes.putObject(id);
+        stores.forEach(json::put);
+    }
+
+    public static ObjectNode entry(Entry entry) {
+        return Json.object().put("key", entry.key()).put("value", entry.value());
     }
 
     /** Renders an outcome other than {@link Committed}. */
     public static ApiResponse problem(WriteOutcome outcome) {
         if (outcome instanceof Unknown unknown) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
-                    unknown.message() + "; the write may have been applied", Outcome.UNKNOWN);
+                    unknown.message() + "; the write may have been applied",
+                    Json.object().put("outcome", "unknown"));
         }
-        return outcome instanceof Refused refused
-                ? kind(refused).response(refused.message(), new Refusal(Outcome.REFUSED, refused.actual()))
-                : ProblemKind.NOT_AVAILABLE.response(((Unavailable) outcome).message(), Outcome.REFUSED);
+        ObjectNode more = Json.object().put("outcome", "refused");
+        if (!(outcome instanceof Refused refused)) {
+            return ProblemKind.NOT_AVAILABLE.response(((Unavailable) outcome).message(), more);
+        }
+        if (refused.actual() != null) {
+            more.put("actual", refused.actual().toString());
+        }
+        return kind(refused).response(refused.message(), more);
     }
 
     private static ProblemKind kind(Refused refused) {

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.v1.Headline.Cluster;
 import io.heliograph.daemon.http.v1.Headline.Statement;
-import io.heliograph.daemon.http.v1.NodesApi.Node;
-import io.heliograph.daemon.json.Json;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.Condition.Severity;
@@ -36,16 +35,12 @@ class HeadlineTest {
     }
 
     private static ObjectNode node(String id) {
-        ObjectNode node = Json.MAPPER
-                .createObjectNode()
+        ObjectNode node = Json.object()
                 .put("id", id)
                 .put("reachable", true)
                 .put("role", "follower")
                 .put("hasQuorum", true)
-                .put("standing", "member")
-                .put("standingNote", "")
                 .put("delivering", true);
-        node.putArray("warnings");
         node.putArray("stores")
                 .addObject()
                 .put("name", "consul")
@@ -65,19 +60,8 @@ class HeadlineTest {
                 alias, false, Optional.of(new Status(condition, Instant.EPOCH, null, 0, "", condition.advice(), "")));
     }
 
-    /** Reads the states as a node reads the answers of other members. */
-    private List<Node> nodes() {
-        return nodes.stream()
-                .map(node -> {
-                    boolean isReachable = node.path("reachable").asBoolean();
-                    NodesApi.State state = isReachable ? Json.MAPPER.convertValue(node, NodesApi.State.class) : null;
-                    return new Node(node.path("id").asText(), state, isReachable);
-                })
-                .toList();
-    }
-
     private Statement worst() {
-        return Headline.of(nodes(), clusters).worst();
+        return Headline.of(nodes, clusters).worst();
     }
 
     private void expect(Severity severity, String text) {
@@ -90,7 +74,7 @@ class HeadlineTest {
         expect(Severity.OK, "All is well: 3 data centres agree on 1 master");
         clusters.add(new Cluster("users", false, Optional.empty()));
         expect(Severity.OK, "All is well: 3 data centres agree on 2 masters; 1 not observed");
-        assertThat(Headline.of(nodes(), clusters).problems()).isEmpty();
+        assertThat(Headline.of(nodes, clusters).problems()).isEmpty();
     }
 
     @Test
@@ -140,7 +124,7 @@ class HeadlineTest {
         assertThat(worst().advice()).isEqualTo("the leader must admit this empty node");
         dc2.put("reachable", false);
         expect(Severity.WARNING, "dc2 does not respond");
-        assertThat(Headline.of(nodes(), clusters).problems()).hasSize(1);
+        assertThat(Headline.of(nodes, clusters).problems()).hasSize(1);
     }
 
     @ParameterizedTest
@@ -172,7 +156,7 @@ class HeadlineTest {
         dc2.put("reachable", false);
         Stream.of("a", "b", "c", "d").forEach(alias -> clusters.add(cluster(alias, Condition.MASTER_GONE)));
         expect(Severity.CRITICAL, "a, b, c and 1 more have no working master");
-        Headline headline = Headline.of(nodes(), clusters);
+        Headline headline = Headline.of(nodes, clusters);
         assertThat(headline.worst().advice()).startsWith("a: ");
         assertThat(headline.others()).isEqualTo("dc2 does not respond; orders needs attention");
         assertThat(headline.problems())
@@ -199,7 +183,7 @@ class HeadlineTest {
         assertThat(worst().advice()).isEqualTo("why. Run: cure");
         assertThat(worst().severity())
                 .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING);
-        assertThat(Headline.ofNodes(nodes()).values())
+        assertThat(Headline.ofNodes(nodes).values())
                 .extracting(Problems.Problem::condition)
                 .containsExactly(kind.text());
     }

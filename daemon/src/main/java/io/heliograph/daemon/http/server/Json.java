@@ -1,0 +1,148 @@
+package io.heliograph.daemon.http.server;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Builds and parses JSON for all HTTP handlers. Duplicate fields and text after the value are errors. */
+public final class Json {
+
+    private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
+                    .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    .build())
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .build();
+
+    private Json() {}
+
+    public static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+
+    public static ArrayNode array() {
+        return JsonNodeFactory.instance.arrayNode();
+    }
+
+    public static ArrayNode array(Iterable<String> values) {
+        ArrayNode array = array();
+        values.forEach(array::add);
+        return array;
+    }
+
+    /**
+     * @throws JsonProcessingException when the text is not one JSON value
+     */
+    public static JsonNode parse(String text) throws JsonProcessingException {
+        JsonNode node = MAPPER.readTree(text);
+        return node == null ? JsonNodeFactory.instance.missingNode() : node;
+    }
+
+    /** The body of a response; empty when it is not a JSON object. */
+    public static Optional<ObjectNode> parseObject(ApiResponse response) {
+        try {
+            return parse(response.body()) instanceof ObjectNode object ? Optional.of(object) : Optional.empty();
+        } catch (JsonProcessingException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Parses the body of a request, which must be an object without unknown fields.
+     *
+     * @param fields the known fields
+     * @throws HttpProblem 400 with the error and its line
+     */
+    public static ObjectNode body(String text, List<String> fields) {
+        JsonNode node;
+        try {
+            node = parse(text);
+        } catch (JsonProcessingException e) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST,
+                    "the body is not JSON: " + withoutSource(e.getOriginalMessage()) + " at line "
+                            + Optional.ofNullable(e.getLocation())
+                                    .map(at -> at.getLineNr())
+                                    .orElse(0));
+        }
+        if (!(node instanceof ObjectNode object)) {
+            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the body should be a JSON object with " + fields);
+        }
+        TreeSet<String> unknown = new TreeSet<>();
+        object.fieldNames().forEachRemaining(unknown::add);
+        fields.forEach(unknown::remove);
+        if (!unknown.isEmpty()) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST,
+                    "the body has an unknown field " + unknown.first() + "; known are " + fields);
+        }
+        return object;
+    }
+
+    /** Removes the source from Jackson's message, which only says that it is hidden, and keeps line and column. */
+    private static String withoutSource(String message) {
+        return message.replaceAll("\\[Source: .*?; (line: [0-9]+, column: [0-9]+)]", "$1");
+    }
+
+    /**
+     * An optional text field.
+     *
+     * @return empty when the field is absent or null
+     * @throws HttpProblem 400 when it is not text
+     */
+    public static Optional<String> text(ObjectNode body, String field) {
+        JsonNode value = body.path(field);
+        if (value.isMissingNode() || value.isNull()) {
+            return Optional.empty();
+        }
+        if (!value.isTextual()) {
+            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be text");
+        }
+        return Optional.of(value.textValue());
+    }
+
+    /**
+     * An optional list of texts; empty when it is absent.
+     *
+     * @throws HttpProblem 400 when it is not a list, or is empty: a client may have meant to name something
+     */
+    public static List<String> texts(ObjectNode body, String field) {
+        JsonNode value = body.path(field);
+        List<String> texts = new ArrayList<>();
+        value.forEach(each -> texts.add(each.asText()));
+        if (!value.isMissingNode() && (!value.isArray() || texts.isEmpty())) {
+            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be a list with values");
+        }
+        return texts;
+    }
+
+    /**
+     * An optional boolean field; false when it is absent.
+     *
+     * @throws HttpProblem 400 when it is not a boolean
+     */
+    public static boolean flag(ObjectNode body, String field) {
+        JsonNode value = body.path(field);
+        if (!value.isMissingNode() && !value.isBoolean()) {
+            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be true or false");
+        }
+        return value.asBoolean();
+    }
+
+    /**
+     * @throws HttpProblem 400 when the field is absent or not text
+     */
+    public static String requiredText(ObjectNode body, String field) {
+        return text(body, field)
+                .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " is missing"));
+    }
+}

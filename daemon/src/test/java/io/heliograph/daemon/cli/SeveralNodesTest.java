@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.http.server.ProblemKind;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -83,6 +84,15 @@ class SeveralNodesTest {
                         "GET /v1/epoch?everywhere=true",
                         "PUT /v1/epoch {\"atLeast\":10}",
                         "POST /v1/stores/zk/adopt {}");
+    }
+
+    @Test
+    void when_a_node_is_stopping_then_the_next_one_gets_the_write() {
+        first.respond(
+                503, ProblemKind.STOPPING.response("this node is stopping").body());
+        second.respond(200, "{\"outcome\":\"committed\",\"revision\":1}");
+        assertThat(run("submit").exitCode()).isZero();
+        assertThat(second.requests).singleElement().asString().startsWith("POST /v1/submit");
     }
 
     @Test

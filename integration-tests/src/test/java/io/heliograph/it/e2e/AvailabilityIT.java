@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Measures how long writes fail after a leader failure, with default timeouts and three nodes. */
-@Tag("long")
 @Tag("alone")
 class AvailabilityIT {
 
@@ -83,7 +82,7 @@ class AvailabilityIT {
         assertThat(sorted.get(KILLS / 2)).isLessThanOrEqualTo(MEDIAN_AFTER_KILL);
     }
 
-    /** Writes continuously. Tries the next node if a connection is refused; any other error is a failed write. */
+    /** Writes continuously. Tries the next node if this one refuses the connection or is stopping; any other error is a failed write. */
     private static final class Writer extends Thread {
         private final List<HeliographNode> nodes;
         private final AtomicBoolean stopped;
@@ -108,7 +107,9 @@ class AvailabilityIT {
                 HeliographNode node = nodes.get(at % nodes.size());
                 try {
                     JsonResponse response = write(node, getName() + "-" + written.incrementAndGet());
-                    if (response.status() != 200) {
+                    if (response.body().path("type").asText().equals("urn:heliograph:problem:stopping")) {
+                        at++;
+                    } else if (response.status() != 200) {
                         failed.add(node + ": " + response);
                     }
                 } catch (NoResponseException e) {

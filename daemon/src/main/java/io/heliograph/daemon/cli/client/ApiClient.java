@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApiClient {
 
     /** Problem titles of a node that did not process the request. */
-    private static final Set<String> NOT_READY = Set.of("Starting", "Catching up");
+    private static final Set<String> NOT_READY = Set.of("Starting", "Catching up", "Stopping");
     /** Messages of the orchestrator-compatible API when the node has no leader. */
     private static final Set<String> NO_LEADER = Set.of("not leader", "unhealthy");
 

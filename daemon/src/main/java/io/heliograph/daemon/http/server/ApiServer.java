@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -31,7 +30,7 @@ public final class ApiServer implements AutoCloseable {
     private static final long IDLE_MILLIS_WHEN_FULL = 2_000;
 
     private static final int BACKLOG = 256;
-    private static final long MIN_DRAIN_MILLIS = 300;
+    private static final long GRACE_MILLIS = 300;
     private static final long POLL_MILLIS = 10;
 
     /**
@@ -144,22 +143,25 @@ public final class ApiServer implements AutoCloseable {
     }
 
     /**
-     * Accepts no more connections, and closes each open one after its next response, so that clients switch to another
-     * node. Returns when all requests have their response, or after the timeout.
+     * Stops admitting requests; call it before anything that handlers use is closed. New connections are refused at
+     * once. An open connection is served for another 300 ms and closed after its next response, so that a busy client
+     * changes nodes without an error. Every later request gets 503 {@code stopping} and reaches no handler.
+     *
+     * @param timeout the longest wait for the responses to admitted requests
      */
     public void drain(Duration timeout) {
         dispatcher.drain();
         connector.shutdown();
         onDrain.run();
-        long now = System.nanoTime();
-        long earliest = now + TimeUnit.MILLISECONDS.toNanos(MIN_DRAIN_MILLIS);
-        long latest = now + timeout.toNanos();
         try {
-            while (now < latest && (now < earliest || dispatcher.pending() > 0)) {
+            Thread.sleep(GRACE_MILLIS);
+            dispatcher.refuseNewRequests();
+            long deadline = System.nanoTime() + timeout.toNanos();
+            while (dispatcher.pending() > 0 && System.nanoTime() - deadline < 0) {
                 Thread.sleep(POLL_MILLIS);
-                now = System.nanoTime();
             }
         } catch (InterruptedException e) {
+            dispatcher.refuseNewRequests();
             Thread.currentThread().interrupt();
         }
     }

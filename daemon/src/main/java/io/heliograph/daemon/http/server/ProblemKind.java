@@ -44,9 +44,10 @@ public enum ProblemKind {
     RELOAD_FAILED(500, "Reload failed", "Nothing was changed. Fix the cause in detail, then reload again."),
     SNAPSHOT_FAILED(500, "Snapshot failed", "Check the log and the free disk space of this node."),
     NOT_AVAILABLE(503, "Not available", "Nothing was changed. Check GET /v1/nodes, then retry."),
-    // the command line compares the titles "Catching up" and "Starting"
+    // the command line compares the titles "Catching up", "Starting" and "Stopping"
     CATCHING_UP(503, "Catching up", "Retry in a moment, or use another node."),
     STARTING(503, "Starting", "Retry in a moment, or use another node."),
+    STOPPING(503, "Stopping", "Nothing was changed. Use another node."),
     BUSY(503, "Busy", "Nothing was changed. Retry in a moment, or use another node."),
     STORE_NOT_AVAILABLE(503, "Store not available", "Check the store. GET /v1/node shows its state."),
     FULL(

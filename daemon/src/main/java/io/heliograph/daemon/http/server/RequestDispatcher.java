@@ -72,6 +72,7 @@ public final class RequestDispatcher extends Handler.Abstract {
     private final SlowClientMonitor slowClients;
     private volatile @Nullable Router router;
     private volatile boolean draining;
+    private volatile boolean stopping;
     private volatile IntConsumer onStatus = status -> {};
 
     RequestDispatcher(
@@ -103,6 +104,11 @@ public final class RequestDispatcher extends Handler.Abstract {
     /** Closes each connection after its next response. */
     void drain() {
         draining = true;
+    }
+
+    /** Refuses every later request with 503. A request that was admitted before is already counted in {@link #pending}. */
+    void refuseNewRequests() {
+        stopping = true;
     }
 
     /** Number of requests without a complete response. */
@@ -150,6 +156,9 @@ public final class RequestDispatcher extends Handler.Abstract {
     }
 
     private Router.Match findRoute(Request request) {
+        if (stopping) {
+            throw new HttpProblem(ProblemKind.STOPPING, "this node is stopping");
+        }
         Router current = router;
         if (current == null) {
             throw new HttpProblem(ProblemKind.STARTING, "this node is starting");

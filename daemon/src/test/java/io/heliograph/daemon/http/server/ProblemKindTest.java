@@ -126,7 +126,7 @@ class ProblemKindTest {
             case NOT_HTTP -> 414;
             case TOO_MANY_FAILURES -> 429;
             case FAULT, RELOAD_FAILED, SNAPSHOT_FAILED -> 500;
-            case NOT_AVAILABLE, CATCHING_UP, STARTING, BUSY, STORE_NOT_AVAILABLE -> 503;
+            case NOT_AVAILABLE, CATCHING_UP, STARTING, STOPPING, BUSY, STORE_NOT_AVAILABLE -> 503;
             case OUTCOME_UNKNOWN -> 504;
             case FULL -> 507;
         };
@@ -152,6 +152,7 @@ class ProblemKindTest {
             case KEY_NOT_ALLOWED -> Response.of(node.client.call("PUT", "/v1/kv/vault/password", "{\"value\":\"1\"}"));
             case NOT_AUTHENTICATED, NOT_ALLOWED, TOO_MANY_FAILURES, SWITCHED_OFF -> atNodeWithAuthentication(kind);
             case STARTING, FAULT, REQUEST_TIMEOUT, NOT_PUBLISHED -> atServerWithOneRoute(kind);
+            case STOPPING -> stopping();
             case BUSY -> busy();
             case FULL -> full();
             default -> atBrokenNode(kind);
@@ -261,6 +262,23 @@ class ProblemKindTest {
         }
     }
 
+    /** Sends a write on a connection that was opened before the node began to stop. */
+    private Response stopping() throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", node.port())) {
+            raw(socket, "GET /v1/clusters HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            node.drain();
+            Response response = raw(
+                    socket,
+                    "PUT /v1/clusters/late HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
+                            + MASTER.length() + "\r\n\r\n" + MASTER);
+            assertThat(socket.getInputStream().read())
+                    .as("end of the connection")
+                    .isEqualTo(-1);
+            assertThat(node.state.machine().state().clusters().get("late")).isEmpty();
+            return response;
+        }
+    }
+
     /** Opens one event stream more than allowed. */
     private Response busy() throws Exception {
         List<Socket> streams = new ArrayList<>();
@@ -287,17 +305,21 @@ class ProblemKindTest {
     /** Sends raw bytes and reads one response. */
     private static Response raw(int port, String request) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", port)) {
-            socket.setSoTimeout((int) Patience.seconds(20).toMillis());
-            socket.getOutputStream().write(bytes(request));
-            InputStream in = socket.getInputStream();
-            StringBuilder head = new StringBuilder();
-            while (head.indexOf("\r\n\r\n") < 0) {
-                head.append(new String(in.readNBytes(1), StandardCharsets.ISO_8859_1));
-            }
-            int length = Integer.parseInt(field(head, "Content-Length"));
-            String body = new String(in.readNBytes(length), StandardCharsets.UTF_8);
-            return new Response(Integer.parseInt(head.substring(9, 12)), field(head, "Content-Type"), body, "");
+            return raw(socket, request);
         }
+    }
+
+    private static Response raw(Socket socket, String request) throws IOException {
+        socket.setSoTimeout((int) Patience.seconds(20).toMillis());
+        socket.getOutputStream().write(bytes(request));
+        InputStream in = socket.getInputStream();
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            head.append(new String(in.readNBytes(1), StandardCharsets.ISO_8859_1));
+        }
+        int length = Integer.parseInt(field(head, "Content-Length"));
+        String body = new String(in.readNBytes(length), StandardCharsets.UTF_8);
+        return new Response(Integer.parseInt(head.substring(9, 12)), field(head, "Content-Type"), body, "");
     }
 
     private static String field(CharSequence head, String name) {

@@ -51,6 +51,8 @@ class BadRequestTest {
                 "{'master':1}; is not JSON",
                 "{\"master\":\"db1:1\"} x; is not JSON",
                 "{\"master\":\"db1:1\",\"master\":\"db2:1\"}; Duplicate field 'master' at line 1",
+                "{\"master\":\"db1:1\"} {}; found after value at line 1",
+                "{\"master\":NaN}; is not JSON: Non-standard token 'NaN' at line 1",
                 "{}; the field master is missing",
                 "{\"master\":null}; the field master is missing",
                 "{\"master\":3306}; the field master should be text",
@@ -62,6 +64,14 @@ class BadRequestTest {
             })
     void when_the_body_is_invalid_then_it_is_400_and_names_the_error(String body, String detail) {
         expect(node.client.call("PUT", "/v1/clusters/orders", body), 400, detail);
+    }
+
+    /** As an empty list, it would allow the promotion of the very server that the operator has excluded. */
+    @Test
+    void when_a_list_of_servers_is_one_string_then_it_is_rejected() {
+        node.state.setMaster("billing", "db1:1");
+        String body = "{\"servers\":[\"db1:1\",\"db2:1\"],\"failover\":true,\"never\":\"db2:1\"}";
+        expect(node.client.call("PUT", "/v1/clusters/billing/watch", body), 400, "the field never should be a list");
     }
 
     @Test

@@ -88,9 +88,10 @@ public final class Json {
         return object;
     }
 
-    /** Removes the source from Jackson's message, which only says that it is hidden, and keeps line and column. */
+    /** Removes what names Jackson's classes and settings from its message, and keeps line and column. */
     private static String withoutSource(String message) {
-        return message.replaceAll("\\[Source: .*?; (line: [0-9]+, column: [0-9]+)]", "$1");
+        return message.replaceAll("\\[Source: .*?; (line: [0-9]+, column: [0-9]+)]", "$1")
+                .replaceAll(" \\(bound as `.*|: enable `.*", "");
     }
 
     /**

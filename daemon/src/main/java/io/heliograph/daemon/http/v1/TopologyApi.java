@@ -241,6 +241,9 @@ public final class TopologyApi {
         }
 
         private static List<HostPort> addresses(ObjectNode body, String field) {
+            if (body.hasNonNull(field) && !body.get(field).isArray()) {
+                throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be a list");
+            }
             List<HostPort> addresses = new ArrayList<>();
             try {
                 body.path(field).forEach(server -> addresses.add(HostPort.parse(server.asText())));

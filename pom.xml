@@ -38,8 +38,8 @@
     <kubernetes-client.version>24.0.0</kubernetes-client.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
-    <!-- tag of tests to leave out; run-tests.sh leaves out "long" -->
-    <tests.without>nothing</tests.without>
+    <!-- Separates the working files of test runs that run-tests.sh starts side by side. -->
+    <tests.lane>default</tests.lane>
     <!-- Java's optimizing compiler (4) costs more than it saves, unless thousands of histories are simulated. -->
     <tests.compiler>1</tests.compiler>
     <!-- A test that hangs fails, even if it ignores interrupts, and the next one begins. -->
@@ -73,6 +73,7 @@
     <logback.version>1.5.38</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
 
+    <surefire.version>3.5.6</surefire.version>
     <junit.version>5.14.5</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
@@ -427,6 +428,14 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
   <build>
     <pluginManagement>
       <plugins>
@@ -462,24 +471,41 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>${surefire.version}</version>
           <configuration>
-            <excludedGroups>${tests.without}</excludedGroups>
+            <tempDir>surefire-${tests.lane}</tempDir>
             <!-- The longest classes are late in the alphabet. Started last, they would leave the other forks idle. -->
             <runOrder>reversealphabetical</runOrder>
-            <!-- the forks of a build use different ports -->
-            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
+            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} ${tests.limits}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
+          <dependencies>
+            <!-- Named here, so that the build downloads it and the tests can run offline. -->
+            <dependency>
+              <groupId>org.apache.maven.surefire</groupId>
+              <artifactId>surefire-junit-platform</artifactId>
+              <version>${surefire.version}</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.6</version>
+          <version>${surefire.version}</version>
           <configuration>
             <!-- These JVMs mostly wait for other processes: leave the CPU to those. -->
-            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${tests.limits} -Dsurefire.forkNumber=${surefire.forkNumber}</argLine>
+            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${tests.limits}</argLine>
+            <tempDir>failsafe-${tests.lane}</tempDir>
+            <summaryFile>${project.build.directory}/failsafe-reports/summary-${tests.lane}.xml</summaryFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
+          <dependencies>
+            <!-- Named here, so that the build downloads it and the tests can run offline. -->
+            <dependency>
+              <groupId>org.apache.maven.surefire</groupId>
+              <artifactId>surefire-junit-platform</artifactId>
+              <version>${surefire.version}</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>

@@ -81,11 +81,6 @@
     </dependency>
   </dependencies>
 
-  <properties>
-    <!-- JVMs that run integration tests side by side -->
-    <tests.forks>2</tests.forks>
-  </properties>
-
   <build>
     <plugins>
       <plugin>
@@ -119,37 +114,10 @@
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- The longest classes are late in the alphabet. Started last, they would leave one fork idle. -->
-          <runOrder>reversealphabetical</runOrder>
-        </configuration>
         <executions>
           <execution>
-            <id>side-by-side</id>
             <goals>
               <goal>integration-test</goal>
-            </goals>
-            <configuration>
-              <excludedGroups>alone,${tests.without}</excludedGroups>
-              <forkCount>${tests.forks}</forkCount>
-              <reuseForks>true</reuseForks>
-            </configuration>
-          </execution>
-          <!-- classes with time limits so tight that a test in another fork could break them -->
-          <execution>
-            <id>alone</id>
-            <goals>
-              <goal>integration-test</goal>
-            </goals>
-            <configuration>
-              <forkCount>1</forkCount>
-              <groups>alone</groups>
-              <excludedGroups>${tests.without}</excludedGroups>
-            </configuration>
-          </execution>
-          <execution>
-            <id>verify</id>
-            <goals>
               <goal>verify</goal>
             </goals>
           </execution>

@@ -3,16 +3,18 @@
 #
 #   integration-tests/run-tests.sh [--all] [--no-install] [arguments for Maven]
 #
-#   --all         also the tests with the tag "long", and more repetitions of those that restart and simulate nodes
+#   --all         every test, with the linters and 10,000 seeds of each simulation. Without it: the unit tests not tagged
+#                 "long", 50 seeds, and the integration tests tagged "quick"
 #   --no-install  leave the servers as they are
 #
 # Needs a JDK 17 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Servers that are missing are installed first
 # where that is possible (install-servers.sh). The last line reads "N passed, N failed, N skipped"; the exit code is 0
-# when the build went through, at least one test ran and none failed.
+# when the build succeeded, at least one test ran and none failed.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 root="$(dirname "$here")"
+logs="$here/target/logs"
 install=yes
 all=no
 arguments=()
@@ -21,7 +23,7 @@ for argument in "$@"; do
     --all) all=yes ;;
     --no-install) install=no ;;
     -h | --help)
-      sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) arguments+=("$argument") ;;
@@ -60,42 +62,143 @@ skip_reasons() {
     sort | uniq -c | sed 's/^ *\([0-9]*\) /\1 x /'
 }
 
-if ! command -v mvn >/dev/null 2>&1; then
-  echo "the build did not start: mvn is not on the PATH"
+abort() {
+  echo "$1"
   echo "0 passed, 0 failed, 0 skipped"
   exit 1
-fi
+}
 
-if [ "$install" = yes ] && ! "$here/install-servers.sh"; then
-  echo "the build did not start: servers are missing"
-  echo "0 passed, 0 failed, 0 skipped"
-  exit 1
-fi
+# Prints a line for each module of unit tests and for each class of integration tests. Reads Maven's output.
+progress() {
+  local line name module='' started=0 seconds verdict
+  local counts='Tests run: ([0-9]+), Failures: ([0-9]+), Errors: ([0-9]+), Skipped: ([0-9]+)'
+  local class=', Time elapsed: ([0-9,]+).* in .*\.([A-Za-z0-9]+IT)'
+  while IFS= read -r line; do
+    if [[ "$line" =~ surefire.*:test\ .*@\ heliograph-([a-z-]+) ]]; then
+      module="${BASH_REMATCH[1]}" started=$SECONDS
+      continue
+    elif [[ "$line" =~ $counts$class ]]; then
+      name="${BASH_REMATCH[6]}" seconds="${BASH_REMATCH[5]}"
+    elif [ -n "$module" ] && [[ "$line" =~ $counts$ ]]; then
+      name="$module: $1" seconds=$((SECONDS - started))
+    else
+      continue
+    fi
+    [ "${BASH_REMATCH[1]}" -gt 0 ] || continue
+    verdict=ok
+    [ "${BASH_REMATCH[4]}" -eq 0 ] || verdict=skipped
+    [ $((BASH_REMATCH[2] + BASH_REMATCH[3])) -eq 0 ] || verdict=FAILED
+    printf '%-7s %5d tests %4s s  %s\n' "$verdict" "${BASH_REMATCH[1]}" "$seconds" "$name"
+  done
+}
 
-if [ "$all" = yes ]; then
-  defaults=(-Dtests.forks=3 -DforkCount=3 -Dtests.compiler=4 -Dsimulation.histories=10000)
-else
-  defaults=(-Dtests.without=long -Dtests.forks=4 -DforkCount=4 -P '!lint'
-    -Dheliograph.restarts=6 -Dsimulation.histories=400 -Dpowerloss.restarts=3
-    -Dheliograph.proxy.failovers=6)
-fi
-reports -exec rm -f {} +
-# a failed test does not keep the other modules' tests from running; a test JVM that dies still breaks the build
-(cd "$root" && mvn -B -ntp --fail-at-end -Dmaven.test.failure.ignore=true verify "${defaults[@]}" ${arguments[@]+"${arguments[@]}"})
-build=$?
+# Runs Maven with its output in a log; if Maven fails, prints the errors. $1: name of the log.
+maven() {
+  local name="$1" log="$logs/${1// /-}.log"
+  shift
+  (cd "$root" && ${priority:-} mvn -B -ntp "$@" ${arguments[@]+"${arguments[@]}"}) </dev/null 2>&1 |
+    tee "$log" | progress "$name" && return
+  grep -E '^\[(ERROR|WARNING)\]' "$log" || tail -n 20 "$log"
+  echo "FAILED  $name: Maven failed; see $log"
+  return 1
+}
+
+# Runs compiled tests. It changes no file of the build, so several can run side by side; the phase "compile" only makes
+# Maven find the other modules. A failed test does not fail it, but a test JVM that dies does.
+# $1: name; $2: JUnit tag expression; $3: number of JVMs; then goals and options.
+run() {
+  maven "$1" --offline -P '!lint' "-Dtests.lane=${1// /-}" "-Dsurefire.reportNameSuffix=${1// /-}" \
+    "-Dgroups=$2" "-DforkCount=$3" \
+    -Denforcer.skip -Dmaven.resources.skip -Dmaven.main.skip -Dmaven.test.failure.ignore \
+    -Dmaven.test.redirectTestOutputToFile -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
+    compile "${@:4}"
+}
+unit_tests() { run "$@" surefire:test; }
+integration_tests() { run "$@" failsafe:integration-test failsafe:verify; }
+
+# Runs a function in the background, in a process group of its own.
+lanes=()
+lane() {
+  set -m
+  "$@" &
+  set +m
+  lanes+=($!)
+}
+
+stop_lanes() {
+  local pid
+  for pid in ${lanes[@]+"${lanes[@]}"}; do kill -- "-$pid" 2>/dev/null; done
+  wait
+  exit 130
+}
+
+await_lanes() {
+  local pid
+  for pid in "${lanes[@]}"; do wait "$pid" || maven_failed=yes; done
+  lanes=()
+}
+
+cores="$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)"
+cores=$((cores > 8 ? 8 : cores))
+half=$((cores < 2 ? 1 : cores / 2))
+
+# The product's timeouts fire on an overloaded machine, so only one group of daemons runs per two cores. Beside it run
+# the tests tagged "standalone", which mostly wait for a server, and the simulations, which get only idle CPU time.
+quick_tests() {
+  lane integration_tests groups 'quick & !standalone' "$half"
+  lane integration_tests standalone 'quick & !long & standalone' "$cores"
+  await_lanes
+  lane unit_tests "unit tests" '!long' "$cores"
+  await_lanes
+}
+
+all_tests() {
+  lane integration_tests groups '!standalone & !alone' "$half"
+  lane tests_without_groups
+  priority="nice -n 19" lane unit_tests simulations simulation 1 -Dsimulation.histories=10000 -Dtests.compiler=4
+  await_lanes
+  lane integration_tests alone alone 1
+  await_lanes
+}
+
+tests_without_groups() {
+  local status=0
+  unit_tests "unit tests" '!simulation' "$half" || status=1
+  integration_tests standalone standalone "$half" || status=1
+  return "$status"
+}
+
+command -v mvn >/dev/null 2>&1 || abort "the build did not start: mvn is not on the PATH"
+[ "$install" = no ] || "$here/install-servers.sh" || abort "the build did not start: servers are missing"
+
+# Maven's own JVM ends before the optimizing compiler would pay off.
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
+rm -rf "$logs" "$root"/*/target/{surefire,failsafe}-reports
+mkdir -p "$logs"
+echo "building; the logs of Maven, the daemons and the servers are in ${logs#"$PWD"/}"
+SECONDS=0
+profile=(-P '!lint')
+[ "$all" = no ] || profile=()
+maven build ${profile[@]+"${profile[@]}"} -DskipTests verify || abort "the build failed"
+printf '%-19s %4d s  build\n' ok "$SECONDS"
 # The build gives its files a fixed date. With it, other scripts would build again.
-[ "$build" -ne 0 ] || touch -c "$root/daemon/target/heliograph/lib"
+touch -c "$root/daemon/target/heliograph/lib"
 
-counted="$(totals | awk '{ all += $1; failed += $2; skipped += $3 }
-  END { printf "%d %d %d\n", all - failed - skipped, failed, skipped }')"
-read -r passed failed skipped <<<"$counted"
+maven_failed=no
+trap stop_lanes INT TERM HUP
+if [ "$all" = yes ]; then all_tests; else quick_tests; fi
+
+read -r passed failed skipped < <(totals | awk '{ all += $1; failed += $2; skipped += $3 }
+  END { printf "%d %d %d\n", all - failed - skipped, failed, skipped }')
 
 echo
+find "$root"/*/target -path '*-reports/*.txt' -not -name '*-output.txt' -exec grep -qE '<<< (FAILURE|ERROR)!' {} \; -exec cat {} \;
 skip_reasons
-if [ "$build" -ne 0 ]; then
-  echo "the build broke: Maven ended with exit code $build"
+if [ "$maven_failed" = yes ]; then
+  echo "Maven failed, so not every test ran: see above"
 elif [ "$((passed + failed))" -eq 0 ]; then
   echo "no test ran"
 fi
+echo "finished in $((SECONDS / 60)) min $((SECONDS % 60)) s"
 echo "$passed passed, $failed failed, $skipped skipped"
-[ "$build" -eq 0 ] && [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
+[ "$maven_failed" = no ] && [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]

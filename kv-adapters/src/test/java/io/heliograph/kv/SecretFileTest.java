@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ class SecretFileTest {
     @TempDir
     private Path directory;
 
+    @Tag("long")
     @Test
     void when_the_file_changes_then_the_new_secret_is_read_and_an_empty_or_missing_file_changes_nothing()
             throws IOException {

@@ -2,7 +2,7 @@ package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ class EarlierBuildTest {
                   members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:3000" } }
                 http: { listen: "127.0.0.1:3000" }
                 """
-                        .formatted(TestNode.freePort());
+                        .formatted(FreePorts.next());
         configuration = Files.writeString(directory.resolve("h.yaml"), text).toString();
         byte[] saved = HexFormat.of().parseHex(Files.readString(SAVED).replace("\n", ""));
         snapshot = Files.write(directory.resolve("saved"), saved).toString();

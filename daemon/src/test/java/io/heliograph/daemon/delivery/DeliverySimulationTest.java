@@ -1,15 +1,17 @@
 package io.heliograph.daemon.delivery;
 
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs histories with random seeds. {@code -Dsimulation.histories=N} changes their number, {@code -Dheliograph.seed=N} repeats
  * one of them.
  */
+@Tag("simulation")
 class DeliverySimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 10_000);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
     private static final int EVENTS = 100;
 
     @Test

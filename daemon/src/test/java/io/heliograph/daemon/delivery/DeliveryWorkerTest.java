@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
+@Isolated("captures the log of the whole JVM")
 class DeliveryWorkerTest {
 
     private static final Duration MINUTE = Duration.ofSeconds(60);

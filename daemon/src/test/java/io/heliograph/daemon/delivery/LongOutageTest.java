@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.kv.StoreResult;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A store that is down for a million writes. */
+@Tag("long")
 class LongOutageTest {
 
     private static final int WRITES = 1_000_000;

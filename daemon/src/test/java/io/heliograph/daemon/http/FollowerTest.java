@@ -7,13 +7,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Every node accepts every write and forwards it to the leader. */
+@Isolated("captures the log of the whole JVM")
 class FollowerTest {
 
     private TestNode leader;
@@ -21,8 +24,7 @@ class FollowerTest {
 
     @BeforeEach
     void start() throws Exception {
-        Map<String, Integer> ports =
-                Map.of("dc1", TestNode.freePort(), "dc2", TestNode.freePort(), "dc3", TestNode.freePort());
+        Map<String, Integer> ports = Map.of("dc1", FreePorts.next(), "dc2", FreePorts.next(), "dc3", FreePorts.next());
         leader = new TestNode("dc1", ports);
         follower = new TestNode("dc2", ports);
         TestNode.connect(leader, follower);

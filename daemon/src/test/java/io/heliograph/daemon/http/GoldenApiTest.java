@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Problem;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.server.RouteAccessTest;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +50,7 @@ class GoldenApiTest {
     }
 
     private static TestNode alone(Authenticator authenticator, boolean stateChangingGets) throws IOException {
-        return new TestNode("dc1", Map.of("dc1", TestNode.freePort()), authenticator, null, stateChangingGets);
+        return new TestNode("dc1", Map.of("dc1", FreePorts.next()), authenticator, null, stateChangingGets);
     }
 
     @AfterAll

@@ -18,13 +18,17 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Sends random requests to every path: none hits a bug, none hangs, and a rejected one changes nothing. Status 500 is
  * no sign of a bug, because the orchestrator-compatible API uses it for every error, so the test checks the log. Repeat
  * a run with {@code -Dheliograph.seed=N}.
  */
+@Isolated("captures the log of the whole JVM")
+@Tag("long")
 class HttpFuzzTest {
 
     private static final int REQUESTS = 2_500;

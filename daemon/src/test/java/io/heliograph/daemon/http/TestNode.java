@@ -31,10 +31,9 @@ import io.heliograph.db.DatabaseProbe;
 import io.heliograph.db.Logins;
 import io.heliograph.kv.Owner;
 import io.heliograph.raft.GroupMember;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -42,16 +41,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** A node with a real HTTP server; the log and the store are fakes. */
 public final class TestNode implements AutoCloseable {
 
     public static final Duration REQUEST_TIMEOUT = Duration.ofMillis(400);
-
-    private static final Set<Integer> GIVEN_PORTS = ConcurrentHashMap.newKeySet();
 
     public final StateMachineFixture state = new StateMachineFixture();
     public final FakeStore store = new FakeStore();
@@ -172,14 +167,14 @@ public final class TestNode implements AutoCloseable {
     }
 
     public static TestNode alone() throws IOException {
-        return new TestNode("dc1", Map.of("dc1", freePort()));
+        return new TestNode("dc1", Map.of("dc1", FreePorts.next()));
     }
 
     /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
     public static TestNode monitoring() throws IOException {
         Logins logins = server -> new DatabaseLogin("helio", "any", null, false);
         DatabaseProbe probe = DatabaseProbe.mysql(logins, logins, Patience.seconds(1));
-        TestNode node = new TestNode("dc1", Map.of("dc1", freePort()), Authenticator.open(), null, true, probe);
+        TestNode node = new TestNode("dc1", Map.of("dc1", FreePorts.next()), Authenticator.open(), null, true, probe);
         node.state.machine().onChange(node.topology::wake);
         node.state.machine().onChange(node.moves::wake);
         node.topology.start();
@@ -209,29 +204,6 @@ public final class TestNode implements AutoCloseable {
     /** A server without authentication that does not handle requests yet. */
     public static ApiServer openServer(String listen) throws IOException {
         return ApiServer.open(new Configuration.Http(listen, REQUEST_TIMEOUT), Authenticator.open());
-    }
-
-    /**
-     * A free port below the range of outgoing connections, so that none of them can take it. No port is given out twice
-     * in one JVM: the nodes of a test choose theirs before they listen. Up to four forks of a build share no port.
-     */
-    public static int freePort() {
-        for (int attempt = 0; attempt < 1_000; attempt++) {
-            int port = ThreadLocalRandom.current().nextInt(3_000, 8_000) * 4
-                    + Integer.getInteger("surefire.forkNumber", 1) % 4;
-            if (GIVEN_PORTS.add(port) && isFree(port)) {
-                return port;
-            }
-        }
-        throw new IllegalStateException("no free port on 127.0.0.1");
-    }
-
-    private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
-        } catch (IOException e) {
-            return false;
-        }
     }
 
     public int port() {

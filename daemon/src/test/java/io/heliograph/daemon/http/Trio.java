@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http;
 
 import io.heliograph.kv.StoreResult.Unavailable;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +14,7 @@ public final class Trio implements AutoCloseable {
     public final TestNode dc3;
 
     public Trio() throws IOException {
-        Map<String, Integer> ports =
-                Map.of("dc1", TestNode.freePort(), "dc2", TestNode.freePort(), "dc3", TestNode.freePort());
+        Map<String, Integer> ports = Map.of("dc1", FreePorts.next(), "dc2", FreePorts.next(), "dc3", FreePorts.next());
         dc1 = new TestNode("dc1", ports);
         dc2 = new TestNode("dc2", ports);
         dc3 = new TestNode("dc3", ports);

@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 
 /** Changes levels and format of the server's own {@code logback.xml} at runtime. */
+@Isolated("captures the log of the whole JVM")
 class LoggingTest {
 
     private final LoggerContext context = new LoggerContext();

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
@@ -20,6 +19,7 @@ import io.heliograph.raft.RaftSettings;
 import io.heliograph.raft.ReplicatedLog;
 import io.heliograph.raft.atomix.AtomixReplicatedLog;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,7 +100,7 @@ class FormatUpgradeTest {
 
     private void startGroup() throws Exception {
         for (String id : List.of("dc1", "dc2", "dc3")) {
-            members.put(id, new GroupMember(id, "127.0.0.1:" + TestNode.freePort(), "http://" + id, true));
+            members.put(id, new GroupMember(id, "127.0.0.1:" + FreePorts.next(), "http://" + id, true));
         }
         OfflineRaftDirectory.bootstrap(settings("dc1"));
         for (String id : members.keySet()) {

@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WriteServiceTest {
@@ -377,6 +378,7 @@ class WriteServiceTest {
                 .satisfies(cluster -> assertThat(cluster.master().address()).isEqualTo(DB2));
     }
 
+    @Tag("long")
     @Test
     void when_there_is_no_leader_then_nothing_is_appended() {
         state.setMaster("a", "db1:3306");

@@ -36,6 +36,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -494,6 +495,7 @@ class MoveExecutorTest {
     }
 
     /** The only other replica is off, so that each write would wait for ever. */
+    @Tag("long")
     @Test
     void when_nobody_acknowledges_the_writes_of_the_new_master_then_it_goes_on_alone_and_a_person_decides()
             throws Exception {
@@ -779,6 +781,7 @@ class MoveExecutorTest {
         assertThat(databases.get(2).source).isEqualTo(one.address().port());
     }
 
+    @Tag("long")
     @Test
     void when_more_writes_would_be_lost_than_allowed_then_a_person_decides() throws Exception {
         startLosing();
@@ -855,6 +858,7 @@ class MoveExecutorTest {
         assertThat(cluster().isMoving()).isTrue();
     }
 
+    @Tag("long")
     @Test
     void when_the_master_returns_and_dies_again_within_an_hour_then_a_person_must_replace_it() throws Exception {
         startAutomatically();

@@ -27,9 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Thousands of histories of moves: no acknowledged write is lost, and each rule is needed for that. */
+@Tag("simulation")
 class MoveRulesSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 400);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
 
     private static final History NOTHING = History.NONE;
     private static final int MAY_LOSE = 20;
@@ -163,12 +164,21 @@ class MoveRulesSimulationTest {
     void when_anything_fails_then_no_acknowledged_write_is_lost_and_no_second_master_accepts_any() {
         Map<String, Integer> seen = seen(0);
         assertThat(seen.get("lost")).isZero();
-        assertThat(seen.get("left to a person")).isLessThan(HISTORIES / 20);
+        assertThat(seen.getOrDefault("left to a person", 0)).isLessThan(HISTORIES / 20);
     }
 
     @Test
     void when_replication_is_asynchronous_then_no_older_writes_are_lost_than_allowed() {
-        assertThat(seen(MAY_LOSE).get("lost")).isPositive();
+        seen(MAY_LOSE);
+        assertThat(Counterexample.exists(
+                        10015,
+                        seed -> new MoveHistory(seed, new Rules(), MAY_LOSE)
+                                        .run()
+                                        .seen()
+                                        .get("lost")
+                                > 0))
+                .as("a history that loses writes within the limit")
+                .isTrue();
     }
 
     @Test

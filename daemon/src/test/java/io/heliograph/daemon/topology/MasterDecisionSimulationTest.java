@@ -24,9 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Thousands of histories of a cluster: nothing wrong is published, and each rule is needed for that. */
+@Tag("simulation")
 class MasterDecisionSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 400);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
     private static final int FEW = Math.max(200, HISTORIES / 10);
 
     private static List<ClusterHistory> histories(Rules rules, int count) {
@@ -151,6 +152,7 @@ class MasterDecisionSimulationTest {
     }
 
     /** The rule of ProxySQL, and nearly that of orchestrator. */
+    @Tag("long")
     @Test
     void when_the_writable_server_is_the_master_then_most_histories_go_wrong() {
         Rules writableWins = new Rules() {

@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One node asks servers that respond at once. */
@@ -128,6 +129,7 @@ class ObserverTest implements RoleProbe {
     }
 
     /** One of two replicas has stopped, in each cluster. */
+    @Tag("long")
     @Test
     void when_hundreds_of_clusters_have_a_condition_then_their_servers_are_asked_no_more_often() throws Exception {
         for (int i = 0; i < 300; i++) {

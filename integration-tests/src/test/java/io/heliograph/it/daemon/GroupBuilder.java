@@ -1,8 +1,8 @@
 package io.heliograph.it.daemon;
 
 import io.heliograph.it.servers.Certificates;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.TestDirectory;
+import io.heliograph.testing.FreePorts;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -105,6 +105,9 @@ public final class GroupBuilder {
 
     /** Prepares the group without starting a node. */
     public HeliographGroup build() {
+        if (ids.size() > 1) {
+            HeliographGroup.checkNoOtherGroup();
+        }
         Map<String, Ports> ports = new LinkedHashMap<>();
         ids.forEach(id -> ports.put(id, new Ports(FreePorts.next(), FreePorts.next())));
         NodeLinks links = new NodeLinks();

@@ -8,6 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -17,12 +19,28 @@ public final class HeliographGroup implements AutoCloseable {
     private static final Duration TIMEOUT = Patience.seconds(60);
     private static final Duration POLL = Duration.ofMillis(50);
 
+    /** The groups of this JVM that have several nodes and are not closed. */
+    private static final Set<HeliographGroup> OPEN = ConcurrentHashMap.newKeySet();
+
     private final Map<String, HeliographNode> nodes;
     private final NodeLinks links;
 
     HeliographGroup(Map<String, HeliographNode> nodes, NodeLinks links) {
         this.nodes = nodes;
         this.links = links;
+        if (nodes.size() > 1) {
+            OPEN.add(this);
+        }
+    }
+
+    /** Two groups overload two cores, and then election timeouts and probe timeouts fire at random. */
+    static void checkNoOtherGroup() {
+        if ("standalone".equals(System.getProperty("tests.lane"))) {
+            throw new IllegalStateException("a test tagged standalone runs beside another group: start one node only");
+        }
+        if (OPEN.stream().flatMap(group -> group.nodes().stream()).anyMatch(HeliographNode::isRunning)) {
+            throw new IllegalStateException("another group is still running: close it first");
+        }
     }
 
     public static GroupBuilder builder() {
@@ -193,5 +211,6 @@ public final class HeliographGroup implements AutoCloseable {
     public void close() {
         nodes.values().forEach(HeliographNode::close);
         links.close();
+        OPEN.remove(this);
     }
 }

@@ -10,13 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the test harness: the fault controls of {@link HeliographGroup} and its nodes. */
-@Tag("long")
 class HeliographGroupIT {
     private static final Duration SOON = Patience.seconds(30);
 
@@ -96,7 +94,7 @@ class HeliographGroupIT {
             follower.resume();
             Awaitility.await().atMost(SOON).until(() -> follower.status().isPresent());
 
-            assertThat(follower.terminate()).as(follower.log()).isIn(0, 143);
+            assertThat(follower.terminate()).as(follower::lastLines).isIn(0, 143);
             follower.wipeData();
             assertThat(follower.dataDir()).doesNotExist();
             follower.start();

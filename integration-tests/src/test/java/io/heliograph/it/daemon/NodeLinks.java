@@ -1,6 +1,6 @@
 package io.heliograph.it.daemon;
 
-import io.heliograph.it.servers.FreePorts;
+import io.heliograph.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

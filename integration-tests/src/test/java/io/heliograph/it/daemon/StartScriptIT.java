@@ -17,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/heliograph}, and the files that are installed with it. */
+@Tag("standalone")
 class StartScriptIT {
 
     private static final String FROM_ARCHIVE = "io.heliograph.daemon.cli.Main source: shared objects file (top)";
@@ -38,7 +39,6 @@ class StartScriptIT {
     }
 
     /** The configuration file does not exist, so the server exits at once. */
-    @Tag("long")
     @Test
     void when_warm_up_has_run_then_a_server_starts_from_the_class_archive() throws Exception {
         Path home = directory.resolve("a home");

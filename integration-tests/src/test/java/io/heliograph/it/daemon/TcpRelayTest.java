@@ -12,6 +12,7 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TcpRelayTest {
@@ -53,6 +54,7 @@ class TcpRelayTest {
         }
     }
 
+    @Tag("long")
     @Test
     void when_cut_then_connections_end_and_new_ones_fail_until_healing() throws IOException {
         for (int round = 0; round < 3; round++) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Cuts connections to the stores during writes, and kills the node during writes. */
-@Tag("long")
 @Timeout(1800)
+@Tag("standalone")
 class ConnectionLossIT {
 
     private static final int FAILOVERS = 200;

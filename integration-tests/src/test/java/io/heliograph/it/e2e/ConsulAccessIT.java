@@ -9,7 +9,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.ConsulServer;
-import io.heliograph.it.servers.FreePorts;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consul with ACLs, with TLS, and with several datacenters. */
+@Tag("standalone")
 class ConsulAccessIT {
 
     private static final String MASTER = "127.0.0.21:3306";
@@ -158,7 +159,6 @@ class ConsulAccessIT {
         return store;
     }
 
-    @Tag("long")
     @Test
     void when_consul_has_several_datacenters_then_each_has_its_own_state() {
         int wan = FreePorts.next();
@@ -203,7 +203,6 @@ class ConsulAccessIT {
         }
     }
 
-    @Tag("long")
     @Test
     void when_the_agent_is_down_at_the_start_then_its_datacenters_are_found_later() {
         try (ConsulServer consul = ConsulServer.start("late")) {

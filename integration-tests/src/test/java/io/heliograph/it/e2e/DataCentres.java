@@ -4,6 +4,7 @@ import io.heliograph.it.daemon.GroupBuilder;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
+import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.watch.KeyWatcher;
 import io.heliograph.testing.Patience;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** A group of three daemons, each with its own Consul. */
@@ -33,8 +35,11 @@ final class DataCentres implements AutoCloseable {
         Map<String, ConsulServer> consuls = new LinkedHashMap<>();
         try {
             GroupBuilder builder = HeliographGroup.builder().snapshotAfterFailover(Duration.ofMillis(500));
+            List<ConsulServer> started = Concurrently.start(IDS.stream()
+                    .<Supplier<ConsulServer>>map(id -> () -> ConsulServer.start(id))
+                    .toList());
             for (String id : IDS) {
-                ConsulServer consul = ConsulServer.start(id);
+                ConsulServer consul = started.get(IDS.indexOf(id));
                 consuls.put(id, consul);
                 Map<String, Object> store = Stores.consul("consul", consul);
                 store.put("timeout", "2s");

@@ -19,9 +19,11 @@ import java.util.Map;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Manual changes in stores are repaired or reported, as configured. */
+@Tag("standalone")
 class DriftIT {
 
     private static final String HEAD = "mysql/master/drift";

@@ -8,7 +8,6 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.SmallDisk;
 import java.io.IOException;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node with a full disk exits with an error message and loses nothing. */
@@ -38,7 +37,7 @@ class FullDiskIT {
 
     /** Checks exit code 10, an error message that names the directory, and that there is no stack trace. */
     private static void assertDiskFull(HeliographNode node) {
-        assertThat(node.awaitExit()).as(node.log()).isEqualTo(10);
+        assertThat(node.awaitExit()).as(node::lastLines).isEqualTo(10);
         assertThat(node.log().lines().filter(line -> line.startsWith("heliograph: ")))
                 .last()
                 .asString()
@@ -46,7 +45,6 @@ class FullDiskIT {
         assertThat(node.log()).doesNotContain("\tat ");
     }
 
-    @Tag("long")
     @Test
     void when_a_disk_is_full_then_the_node_exits_with_10_and_loses_nothing_and_the_others_continue()
             throws IOException {

@@ -9,11 +9,11 @@ import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.Documentation;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.GreetingServer;
 import io.heliograph.it.servers.HaProxy;
 import io.heliograph.it.servers.PgBouncer;
 import io.heliograph.it.servers.PostgresServer;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.Socket;
@@ -32,15 +32,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs the configurations in {@code docs/connect} with a real HAProxy: connections follow the master, and reach only one. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HaProxyIT {
 
     private static final int FAILOVERS = Integer.getInteger("heliograph.proxy.failovers", 30);
     private static final Duration SOON = Patience.seconds(30);
     private static final Duration LIMIT = Patience.seconds(1);
+
+    /** Tests that start a group of their own run last and close {@link #centres}: only one group may run at a time. */
+    private static final int WITH_OWN_GROUP = Order.DEFAULT + 1;
 
     private static GreetingServer db1;
     private static GreetingServer db2;
@@ -332,8 +338,10 @@ class HaProxyIT {
         return new Proxy(HaProxy.start(configuration, Map.of("HELIOGRAPH_TOKEN", token)), port);
     }
 
+    @Order(WITH_OWN_GROUP)
     @Test
     void when_there_is_no_consul_then_the_proxy_follows_the_nodes_that_respond() {
+        centres.close();
         try (TestCredentials credentials = new TestCredentials();
                 HeliographGroup group = HeliographGroup.builder()
                         .withAuthentication(credentials)
@@ -370,9 +378,10 @@ class HaProxyIT {
         }
     }
 
-    @Tag("long")
+    @Order(WITH_OWN_GROUP)
     @Test
     void when_the_quorum_is_lost_then_only_the_fence_closes_the_proxy() {
+        centres.close();
         try (TestCredentials credentials = new TestCredentials();
                 HeliographGroup group = HeliographGroup.builder()
                         .withAuthentication(credentials)
@@ -414,9 +423,10 @@ class HaProxyIT {
                 .replace("/etc/haproxy/heliograph-ca.pem", credentials.ca().toString());
     }
 
-    @Tag("long")
+    @Order(WITH_OWN_GROUP)
     @Test
     void when_a_data_centre_is_isolated_then_its_proxies_close_on_request() {
+        centres.close();
         try (TestCredentials credentials = new TestCredentials();
                 ConsulServer plain = ConsulServer.start("plain");
                 ConsulServer blank = ConsulServer.start("blank")) {

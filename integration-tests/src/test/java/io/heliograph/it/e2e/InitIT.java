@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.ProcessHost;
 import io.heliograph.it.servers.TestDirectory;
+import io.heliograph.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A fault in one store, of any kind, does not delay the other stores or the API. */
-@Tag("long")
+@Tag("standalone")
 class IsolationIT {
 
     private enum Fault {

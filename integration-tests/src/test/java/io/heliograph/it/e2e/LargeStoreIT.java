@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Stores that hold more data of other applications than the daemon has memory for. */
-@Tag("long")
+@Tag("standalone")
 class LargeStoreIT {
 
     private static final int FOREIGN = 100_000;

@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -144,7 +143,6 @@ class MariaDbTopologyIT {
     }
 
     /** Rows 3, 10 and 12. */
-    @Tag("long")
     @Test
     void when_nothing_was_promoted_then_the_master_stays_and_the_condition_says_why() throws Exception {
         run(1, "set global read_only = 1");
@@ -168,7 +166,6 @@ class MariaDbTopologyIT {
     }
 
     /** Rows 7 and 16. */
-    @Tag("long")
     @Test
     void when_the_master_changes_as_planned_or_rejects_logins_then_only_the_change_is_published() throws Exception {
         // a right ends with the connection, which the nodes keep for a minute
@@ -187,7 +184,6 @@ class MariaDbTopologyIT {
         awaitEligible(1, 3);
     }
 
-    @Tag("long")
     @Test
     void when_servers_return_without_data_or_settings_then_they_are_not_published() throws Exception {
         run(1, "create table heliograph.t (a int)", "insert into heliograph.t values (1)");
@@ -221,7 +217,6 @@ class MariaDbTopologyIT {
         return hook.inheritIO().start().waitFor();
     }
 
-    @Tag("long")
     @Test
     void when_a_hook_names_a_server_then_it_hears_whether_that_is_published() throws Exception {
         run(1, "set global read_only = 1");
@@ -238,7 +233,6 @@ class MariaDbTopologyIT {
         assertThat(watch().path("master").asText()).isEqualTo(address(3));
     }
 
-    @Tag("long")
     @Test
     void when_everything_moves_to_a_server_that_is_not_watched_then_it_is_published_after_that() throws Exception {
         databases.add();
@@ -304,7 +298,6 @@ class MariaDbTopologyIT {
     }
 
     /** Row 2, with blank-after, and row 16. */
-    @Tag("long")
     @Test
     void when_the_master_is_dead_for_long_then_its_keys_are_empty_until_it_returns() throws Exception {
         server(1).stop();
@@ -341,7 +334,6 @@ class MariaDbTopologyIT {
     }
 
     /** Rows 13, 14 and 15. */
-    @Tag("long")
     @Test
     void when_servers_form_a_chain_or_a_ring_then_the_master_stays() throws Exception {
         databases.follow(3, 2);
@@ -365,7 +357,6 @@ class MariaDbTopologyIT {
                 Map.of());
     }
 
-    @Tag("long")
     @Test
     void when_the_servers_are_not_known_then_they_are_found_and_each_is_watched_once() {
         group.awaitLeader().delete("/v1/clusters/orders/watch").orThrow();
@@ -389,7 +380,6 @@ class MariaDbTopologyIT {
         awaitCondition("none");
     }
 
-    @Tag("long")
     @Test
     void when_only_the_master_is_named_then_all_replicas_are_found_and_none_is_dropped_silently() throws Exception {
         String url = group.awaitLeader().httpUri().toString();
@@ -413,7 +403,6 @@ class MariaDbTopologyIT {
                 .contains("no longer watched: ");
     }
 
-    @Tag("long")
     @Test
     void when_the_page_is_opened_then_it_shows_the_servers_and_the_condition() throws Exception {
         try (Browser browser = new Browser()) {

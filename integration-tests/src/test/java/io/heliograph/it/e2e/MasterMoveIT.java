@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code heliograph cluster switch} with three MariaDB servers, while an application writes. */
@@ -28,6 +29,7 @@ class MasterMoveIT extends MoveFixture {
                 Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
     }
 
+    @Tag("quick")
     @Test
     void when_a_master_is_switched_then_no_write_is_lost_and_all_servers_follow() throws Exception {
         try (WritingApplication application = application()) {
@@ -38,7 +40,7 @@ class MasterMoveIT extends MoveFixture {
                 // another name of the same server
                 CliResult result = move("--to", address(to).replace("127.0.0.1", "localhost"));
                 assertThat(result.exitCode())
-                        .as(() -> result + group.awaitLeader().log())
+                        .as(() -> result + group.awaitLeader().lastLines())
                         .isZero();
                 awaitEnd(group.awaitLeader());
                 assertThat(master()).isEqualTo(to);
@@ -112,7 +114,7 @@ class MasterMoveIT extends MoveFixture {
             CliResult result = move("--any", "--master-is-off");
 
             assertThat(result.exitCode())
-                    .as(() -> result + group.awaitLeader().log())
+                    .as(() -> result + group.awaitLeader().lastLines())
                     .isZero();
             application.awaitWrites(20);
             application.stop();
@@ -130,6 +132,7 @@ class MasterMoveIT extends MoveFixture {
         }
     }
 
+    @Tag("quick")
     @Test
     void when_failover_is_automatic_then_a_dead_master_is_replaced_without_a_lost_write() throws Exception {
         Map<String, Object> automatic = Map.of("servers", addresses(), "failover", true, "never", List.of(address(3)));
@@ -164,7 +167,7 @@ class MasterMoveIT extends MoveFixture {
 
             await("the new master").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
                             watch().path("master").asText())
-                    .as(() -> group.awaitLeader().log())
+                    .as(() -> group.awaitLeader().lastLines())
                     .isEqualTo(address(2)));
             application.awaitWrites(50);
             application.stop();

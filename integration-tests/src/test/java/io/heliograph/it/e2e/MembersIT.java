@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.StreamSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,7 +63,6 @@ class MembersIT {
     @TempDir
     Path files;
 
-    @Tag("long")
     @Test
     void when_a_node_is_added_and_a_dead_one_removed_under_load_then_no_write_fails_and_the_new_one_votes()
             throws IOException {
@@ -119,7 +117,6 @@ class MembersIT {
         }
     }
 
-    @Tag("long")
     @Test
     void when_a_node_is_wiped_twice_then_the_same_leader_admits_it_twice() {
         // a busy machine must not change the leader
@@ -145,7 +142,6 @@ class MembersIT {
         }
     }
 
-    @Tag("long")
     @Test
     void when_a_majority_is_lost_then_a_survivor_bootstraps_a_new_group_that_supersedes_the_old_one()
             throws IOException {

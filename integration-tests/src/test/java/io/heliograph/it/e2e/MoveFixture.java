@@ -122,7 +122,7 @@ abstract class MoveFixture {
     void awaitEnd(HeliographNode node) {
         await("the end of the move").atMost(SOON).untilAsserted(() -> assertThat(
                         watch(node).path("move").path("phase").asText("done"))
-                .as(() -> watch(node) + node.log())
+                .as(() -> watch(node) + node.lastLines())
                 .isEqualTo("done"));
     }
 

@@ -21,12 +21,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves of masters with three MySQL 9 servers. */
-@Tag("long")
 class MySqlMoveIT {
 
     private static final Duration SOON = Patience.seconds(30);

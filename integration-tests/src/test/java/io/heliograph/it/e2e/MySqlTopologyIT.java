@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.Certificates;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,12 +15,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three MySQL 9 servers, over TLS. */
-@Tag("long")
 class MySqlTopologyIT {
 
     private static final Duration SOON = Patience.seconds(20);

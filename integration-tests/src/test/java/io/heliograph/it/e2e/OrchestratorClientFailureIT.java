@@ -18,13 +18,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What orchestrator clients print when they are rejected, and when nodes are down, hang, or have no majority. */
-@Tag("long")
 class OrchestratorClientFailureIT {
 
     private static final String SUBMIT = "submit-masters-to-kv-stores";

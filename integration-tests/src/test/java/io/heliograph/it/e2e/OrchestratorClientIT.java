@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -130,7 +129,6 @@ class OrchestratorClientIT {
         throw new AssertionError(node + " is missing in its own member list");
     }
 
-    @Tag("long")
     @Test
     void when_masters_are_submitted_then_every_node_delivers_them_as_new_revisions() {
         String users =
@@ -191,7 +189,6 @@ class OrchestratorClientIT {
                 .until(() -> group.leader().filter(node::equals).isPresent());
     }
 
-    @Tag("long")
     @Test
     void when_aliases_change_and_clusters_are_forgotten_then_both_print_the_same() {
         String[] command = {"set-cluster-alias", "-i", "127.0.0.32:3307", "-alias"};

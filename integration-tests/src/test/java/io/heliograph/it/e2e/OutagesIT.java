@@ -84,6 +84,7 @@ class OutagesIT {
         centres.awaitMaster("hung", "127.0.0.26:3306", List.of(leader.id()));
     }
 
+    @Tag("quick")
     @Test
     void when_a_node_is_disconnected_during_failovers_then_it_catches_up_and_skips_superseded_writes() {
         centres.register("cut", "127.0.0.20:3306");
@@ -112,7 +113,6 @@ class OutagesIT {
         assertThat(watcher.checker().masters().size() - 1).isLessThan(10);
     }
 
-    @Tag("long")
     @Test
     void when_two_of_three_nodes_are_down_then_writes_fail_in_time_and_work_again_after_one_restarts() {
         centres.register("quorum", "127.0.0.21:3306");

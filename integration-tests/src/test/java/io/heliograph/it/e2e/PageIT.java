@@ -32,7 +32,6 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The status page in a real browser, served by three nodes, one of them with a Consul. */
@@ -333,7 +332,6 @@ class PageIT {
         assertThat(group.awaitLeader().id()).isEqualTo(next);
     }
 
-    @Tag("long")
     @Test
     void when_there_are_a_thousand_clusters_then_the_page_stays_usable() {
         try (HeliographGroup large = HeliographGroup.builder().nodes("dc1").start()) {
@@ -384,7 +382,6 @@ class PageIT {
         Files.write(directory.resolve(name), png);
     }
 
-    @Tag("long")
     @Test
     void when_a_proxy_adds_a_path_prefix_and_buffers_events_then_the_page_polls() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();

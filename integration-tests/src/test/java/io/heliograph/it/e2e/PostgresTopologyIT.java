@@ -18,7 +18,6 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,7 +80,6 @@ class PostgresTopologyIT {
     }
 
     /** Rows 1, 2, 3, 4, 5 and 9. */
-    @Tag("long")
     @Test
     void when_a_standby_is_promoted_then_it_is_published_after_another_one_follows_it() throws Exception {
         Path password = Files.writeString(directory.resolve("password"), "observe\n");

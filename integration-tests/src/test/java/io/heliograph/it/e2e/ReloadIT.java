@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Changes the configuration file while the node runs. */
+@Tag("standalone")
 class ReloadIT {
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -61,7 +62,6 @@ class ReloadIT {
                 .until(() -> node.log().lines().anyMatch(line -> line.matches("20.* [A-Z]+ +audit " + pattern + ".*")));
     }
 
-    @Tag("long")
     @Test
     void when_stores_are_added_changed_and_removed_during_failovers_then_every_store_stays_consistent()
             throws Exception {

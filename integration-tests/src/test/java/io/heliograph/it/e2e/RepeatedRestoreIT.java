@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two groups, one after the other, start from the same snapshot and write to the same stores. */
-@Tag("long")
+@Tag("standalone")
 class RepeatedRestoreIT {
 
     private static final String OLD = "127.0.0.21:3306";

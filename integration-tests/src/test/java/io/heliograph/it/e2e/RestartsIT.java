@@ -54,6 +54,7 @@ class RestartsIT {
         return cluster.path("revision").asLong() & ((1L << 40) - 1);
     }
 
+    @Tag("quick")
     @Test
     void when_a_node_is_killed_after_failover_and_failback_then_its_consul_never_holds_the_older_master() {
         centres.register("back", OLD);
@@ -79,6 +80,7 @@ class RestartsIT {
         }
     }
 
+    @Tag("quick")
     @Test
     void when_a_node_is_killed_before_a_snapshot_then_replaying_its_log_writes_no_older_master() {
         centres.register("early", OLD);
@@ -118,7 +120,6 @@ class RestartsIT {
         }
     }
 
-    @Tag("long")
     @Test
     void when_a_node_catches_up_by_snapshot_then_its_stale_consul_becomes_current() {
         centres.register("stale", OLD);

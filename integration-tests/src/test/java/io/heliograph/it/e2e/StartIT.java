@@ -21,11 +21,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts groups of one and five nodes, and checks starts that must fail with an exit code and a one-line message. */
-@Tag("long")
 class StartIT {
 
     /** Reads the configuration, which {@link HeliographGroup} writes as JSON, a subset of YAML. */
@@ -41,12 +39,12 @@ class StartIT {
     /** Starts a node that must exit, and returns its only error message. */
     private static String startError(HeliographNode node, int exitCode) {
         node.launch();
-        assertThat(node.awaitExit()).as(node.log()).isEqualTo(exitCode);
+        assertThat(node.awaitExit()).as(node::lastLines).isEqualTo(exitCode);
         List<String> ours = node.log()
                 .lines()
                 .filter(line -> line.startsWith("heliograph: "))
                 .toList();
-        assertThat(ours).as(node.log()).hasSize(1);
+        assertThat(ours).as(node::lastLines).hasSize(1);
         assertThat(node.log()).doesNotContain("\tat ");
         return ours.get(0);
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Stores that are wiped, restored from an old backup, or owned by another cluster. */
-@Tag("long")
+@Tag("standalone")
 class StoreHistoryIT {
 
     private static final String OLD = "127.0.0.21:3306";

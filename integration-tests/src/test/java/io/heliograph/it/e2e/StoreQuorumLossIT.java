@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** A Consul or ZooKeeper that loses two of three servers does not delay the other store or the API. */
-@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("standalone")
 class StoreQuorumLossIT {
 
     private final ConsulCluster consul = ConsulCluster.start("quorum", 3);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
  * failovers and failbacks.
  */
 @Timeout(1800)
+@Tag("standalone")
 class StoreReadersIT {
 
     /** A larger number makes a longer run. */
@@ -70,7 +71,6 @@ class StoreReadersIT {
                 .until(() -> watcher.checker().highestRevision() >= revision));
     }
 
-    @Tag("long")
     @Test
     void when_the_node_is_restarted_again_and_again_during_failovers_then_every_store_stays_consistent() {
         long seed = Long.getLong("heliograph.seed", System.nanoTime());

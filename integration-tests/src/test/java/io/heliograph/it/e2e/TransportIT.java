@@ -16,11 +16,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections between nodes: TLS, rejected peers, and floods of connections. */
-@Tag("long")
 class TransportIT {
 
     private static final String UNENCRYPTED_WARNING = "WARN .*(?i:encrypt).*raft\\.listen";

@@ -1,7 +1,7 @@
 package io.heliograph.it.faults;
 
 import io.heliograph.it.daemon.TcpRelay;
-import io.heliograph.it.servers.FreePorts;
+import io.heliograph.testing.FreePorts;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -11,6 +11,8 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /** MariaDB servers that replicate from the first one. Their user {@value #OBSERVER} may see that. Numbers begin with 1. */
 public final class MariaDbReplicas implements AutoCloseable {
@@ -26,8 +28,11 @@ public final class MariaDbReplicas implements AutoCloseable {
 
     public static MariaDbReplicas start(int count) throws SQLException {
         MariaDbReplicas replicas = new MariaDbReplicas();
-        for (int i = 1; i <= count; i++) {
-            replicas.add();
+        replicas.servers.addAll(Concurrently.start(IntStream.rangeClosed(1, count)
+                .<Supplier<MariaDbServer>>mapToObj(number -> () -> MariaDbServer.start(options(number)))
+                .toList()));
+        for (int number = 1; number <= count; number++) {
+            replicas.configure(number);
         }
         return replicas;
     }
@@ -59,6 +64,10 @@ public final class MariaDbReplicas implements AutoCloseable {
     public void add() throws SQLException {
         int number = servers.size() + 1;
         servers.add(MariaDbServer.start(options(number)));
+        configure(number);
+    }
+
+    private void configure(int number) throws SQLException {
         createUser(number);
         if (number > 1) {
             follow(number, 1);

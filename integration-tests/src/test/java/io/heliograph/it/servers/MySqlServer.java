@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.FreePorts;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;

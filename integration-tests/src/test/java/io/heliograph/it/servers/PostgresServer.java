@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

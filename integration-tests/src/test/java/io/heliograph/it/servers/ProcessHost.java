@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** A child process, with its output in the file {@code output.log} of its directory. */
+/** A child process, with its output in a file; see {@link ProcessLogs}. */
 public final class ProcessHost implements ServerHost {
     /** Stopped, zombie, or dead; a child stays a zombie while its parent is stopped. */
     private static final Set<String> NOT_RUNNING = Set.of("T", "Z", "X");
@@ -33,7 +33,7 @@ public final class ProcessHost implements ServerHost {
     public ProcessHost(TestDirectory directory, List<String> command) {
         this.directory = directory;
         this.command = List.copyOf(command);
-        this.output = directory.path().resolve("output.log");
+        this.output = ProcessLogs.fileFor(directory);
     }
 
     @Override

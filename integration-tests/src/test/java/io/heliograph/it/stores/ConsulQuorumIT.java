@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Three Consul servers, of which the leader, a follower, or the quorum is down. */
-@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("standalone")
 class ConsulQuorumIT {
 
     /** Shorter than the seven seconds for which Consul holds a request while it has no leader. */

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.it.servers.ConsulServer;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
@@ -14,14 +13,17 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Masters as Consul services. */
+@Tag("standalone")
 class ConsulServicesIT {
 
     private static final String MANAGEMENT_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a01";

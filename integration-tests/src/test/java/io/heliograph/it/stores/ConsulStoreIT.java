@@ -13,8 +13,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("standalone")
+@Tag("quick")
 class ConsulStoreIT extends ServerStoreContract {
 
     /** Longer than a change takes to be reported. */

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  * Breaks connections after a certain number of bytes: while connecting, during the login, and during a write. The
  * result must not be {@code Rejected}, because the daemon would park a valid write set.
  */
-@Tag("long")
+@Tag("standalone")
 class CutAtAnyByteIT {
 
     /**

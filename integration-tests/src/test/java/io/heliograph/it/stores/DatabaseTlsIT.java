@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Observing database servers over TLS. */
-@Tag("long")
+@Tag("standalone")
 class DatabaseTlsIT {
 
     private static final Duration TIMEOUT = Patience.seconds(5);

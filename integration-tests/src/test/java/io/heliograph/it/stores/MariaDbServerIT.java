@@ -5,7 +5,7 @@ import io.heliograph.it.servers.RealServer;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
-@Tag("long")
+@Tag("standalone")
 class MariaDbServerIT extends SqlServerContract {
 
     private final MariaDbServer database = MariaDbServer.start();

@@ -8,9 +8,12 @@ import io.heliograph.it.servers.RealServer;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("standalone")
+@Tag("quick")
 class MariaDbStoreIT extends SqlStoreContract {
 
     static final String OLD_COLUMNS =

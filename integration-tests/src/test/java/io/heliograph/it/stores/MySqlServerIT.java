@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("long")
+@Tag("standalone")
 class MySqlServerIT extends SqlServerContract {
 
     private final MySqlServer database = MySqlServer.start();

@@ -4,7 +4,7 @@ import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.RealServer;
 import org.junit.jupiter.api.Tag;
 
-@Tag("long")
+@Tag("standalone")
 class MySqlStoreIT extends SqlStoreContract {
 
     private final MySqlServer database = MySqlServer.start();

@@ -2,7 +2,10 @@ package io.heliograph.it.stores;
 
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.it.servers.RealServer;
+import org.junit.jupiter.api.Tag;
 
+@Tag("standalone")
+@Tag("quick")
 class PostgresStoreIT extends SqlStoreContract {
 
     private final PostgresServer database = PostgresServer.start();

@@ -17,8 +17,11 @@ import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("standalone")
+@Tag("quick")
 class SqliteStoreIT extends StoreAdapterContract {
 
     /** Each call takes this long while the file cannot be opened. */

@@ -32,11 +32,13 @@ import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Logins, and the ACLs of new nodes. Each test has its own path. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("standalone")
 class ZooKeeperAccessIT {
 
     private static final Owner OWNER = new Owner("orders");

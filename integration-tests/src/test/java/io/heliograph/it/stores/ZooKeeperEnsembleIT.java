@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** An ensemble of three servers, some of which are down. */
-@Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("standalone")
 class ZooKeeperEnsembleIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

@@ -21,6 +21,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("standalone")
+@Tag("quick")
 class ZooKeeperStoreIT extends ServerStoreContract {
 
     /** With {@link #TIMEOUT}, a session expires after four seconds. */

@@ -25,11 +25,13 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** TLS to a server that requires client certificates. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("standalone")
 class ZooKeeperTlsIT {
 
     private static final Duration TIMEOUT = Patience.seconds(5);

@@ -2,10 +2,10 @@ package io.heliograph.it.teststores;
 
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
-import io.heliograph.it.servers.FreePorts;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.it.watch.ConsulReader;
 import io.heliograph.it.watch.KeyReader;
+import io.heliograph.testing.FreePorts;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

@@ -4,12 +4,14 @@ import io.heliograph.it.daemon.GroupBuilder;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TcpRelay;
+import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.watch.KeyWatcher;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +35,12 @@ public final class NodeWithAllStores implements AutoCloseable {
             BiConsumer<String, Map<String, Object>> storeSettings, UnaryOperator<GroupBuilder> groupSettings) {
         NodeWithAllStores all = new NodeWithAllStores();
         try {
-            all.add(new ConsulTestStore("consul"));
-            all.add(new ZooKeeperTestStore("zk"));
-            all.add(SqlTestStore.mariaDb("maria"));
-            all.add(SqlTestStore.postgres("pg"));
+            List<Supplier<TestStore>> kinds = List.of(
+                    () -> new ConsulTestStore("consul"),
+                    () -> new ZooKeeperTestStore("zk"),
+                    () -> SqlTestStore.mariaDb("maria"),
+                    () -> SqlTestStore.postgres("pg"));
+            Concurrently.start(kinds).forEach(all::add);
             GroupBuilder builder = HeliographGroup.builder().nodes("dc1");
             all.stores.forEach((name, store) -> {
                 Map<String, Object> config = store.config(all.relay(name).port());

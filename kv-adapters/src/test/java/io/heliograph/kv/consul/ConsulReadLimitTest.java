@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Responses above the read limit, and responses that do not come from Consul. */
@@ -77,6 +78,7 @@ class ConsulReadLimitTest {
         assertThat(sent).isLessThan(20 << 20);
     }
 
+    @Tag("long")
     @Test
     void when_other_applications_fill_the_prefix_then_keys_can_still_be_read_and_written() throws Exception {
         for (int i = 0; i < 2000; i++) {

@@ -9,13 +9,13 @@ import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MembershipStatus.State;
 import io.heliograph.raft.RaftSettings;
 import io.heliograph.raft.RaftStateMachine;
-import io.heliograph.raft.TestPorts;
 import io.heliograph.raft.atomix.log.DurableLog;
 import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.log.RaftDirectory;
 import io.heliograph.raft.atomix.log.VoteRecord;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -230,7 +230,7 @@ public final class Group implements AutoCloseable {
 
     /** Gives another node an address. That does not make it a member. */
     public void addAddress(String id) throws IOException {
-        addresses.put(id, TestPorts.freeAddress());
+        addresses.put(id, FreePorts.nextAddress());
     }
 
     public Optional<String> currentLeader() {

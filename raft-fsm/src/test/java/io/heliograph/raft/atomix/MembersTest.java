@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** How nodes become members and stop being members, and what an empty one must not do. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("long")
 class MembersTest {
 
     private static final Duration LIMIT = Patience.seconds(5);

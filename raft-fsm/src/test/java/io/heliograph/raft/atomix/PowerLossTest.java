@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@code -Dpowerloss.cuts=20000} tries more moments, {@code -Dpowerloss.restarts=100} restarts the group more often,
  * {@code -Dpowerloss.seed=} repeats a run. Threads are real here, so the same seed does not give exactly the same history.
  */
+@Tag("long")
 class PowerLossTest {
 
     @Test
@@ -51,7 +53,6 @@ class PowerLossTest {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-Xmx1g", "-XX:+UseSerialGC"));
-        command.add("-Dsurefire.forkNumber=" + Integer.getInteger("surefire.forkNumber", 1)); // for its ports
         command.add("-Djava.nio.file.spi.DefaultFileSystemProvider=io.heliograph.raft.atomix.disk.RecordingProvider");
         command.addAll(
                 List.of("-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))));

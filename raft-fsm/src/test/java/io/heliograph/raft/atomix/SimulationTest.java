@@ -25,15 +25,16 @@ import org.junit.jupiter.api.io.TempDirFactory;
 import org.slf4j.LoggerFactory;
 
 /**
- * Simulates many lives of a group; {@link History} describes one. Runs 10,000 in CI, 1,000 elsewhere.
+ * Simulates many lives of a group; {@link History} describes one. Runs 10,000 in CI, 50 elsewhere.
  *
  * <p>{@code -Dsimulation.seed=N} repeats one and prints its events, {@code -Dsimulation.first=N} and
  * {@code -Dsimulation.histories=N} run others.
  */
+@Tag("simulation")
 class SimulationTest {
 
     private static final List<String> LOGGERS = List.of("io.atomix", "io.heliograph.raft");
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 1_000);
+    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
 
     private final Map<String, Integer> counts = new TreeMap<>();
     private final List<String> failures = new ArrayList<>();

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MemberLinkTest {
@@ -71,6 +72,7 @@ class MemberLinkTest {
         assertThat(send()).containsExactly('b');
     }
 
+    @Tag("long")
     @Test
     void when_the_event_loops_have_stopped_then_a_request_fails() throws Exception {
         loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).await(Net.PATIENCE.toMillis());

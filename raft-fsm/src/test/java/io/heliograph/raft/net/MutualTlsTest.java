@@ -24,8 +24,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Rejected connections between nodes, with and without TLS: both logs name the reason. */
+@Isolated("captures the log of the whole JVM")
 class MutualTlsTest {
 
     @TempDir

@@ -1,6 +1,6 @@
 package io.heliograph.raft.net;
 
-import io.heliograph.raft.TestPorts;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ final class Net {
     private Net() {}
 
     static String freeAddress() throws IOException {
-        return TestPorts.freeAddress();
+        return FreePorts.nextAddress();
     }
 
     /** Opens a network that responds to {@code who} with its id. */

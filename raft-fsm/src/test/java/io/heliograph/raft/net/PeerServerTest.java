@@ -27,10 +27,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unknown peers at the Raft port, which must not disturb members. */
+@Tag("long")
 class PeerServerTest {
 
     private static final Duration HANDSHAKE = Duration.ofMillis(Handshake.TIMEOUT_MILLIS);

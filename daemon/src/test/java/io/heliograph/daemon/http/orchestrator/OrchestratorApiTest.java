@@ -9,6 +9,7 @@ import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.RaftRole;
+import io.heliograph.testing.FreePorts;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -26,8 +27,8 @@ class OrchestratorApiTest {
 
     @BeforeEach
     void start() throws Exception {
-        port = TestNode.freePort();
-        node = new TestNode("dc1", Map.of("dc1", port, "dc2", TestNode.freePort()));
+        port = FreePorts.next();
+        node = new TestNode("dc1", Map.of("dc1", port, "dc2", FreePorts.next()));
     }
 
     @AfterEach

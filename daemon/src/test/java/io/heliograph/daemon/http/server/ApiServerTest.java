@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -28,13 +29,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ApiServerTest {
 
     @Test
     void when_there_are_no_routes_yet_then_it_is_503() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
             Reply reply = new Client(port).get("/health/live");
             assertThat(reply.status()).isEqualTo(503);
@@ -46,7 +48,7 @@ class ApiServerTest {
 
     @Test
     void when_the_address_is_in_use_then_the_error_names_it_in_one_line() throws Exception {
-        String listen = "127.0.0.1:" + TestNode.freePort();
+        String listen = "127.0.0.1:" + FreePorts.next();
         try (ApiServer server = TestNode.openServer(listen)) {
             assertThat(server).isNotNull();
             assertThatIOException()
@@ -58,7 +60,7 @@ class ApiServerTest {
 
     @Test
     void when_a_handler_fails_then_it_is_500_without_the_cause() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
             server.serve(new Router().add("GET", "/x", request -> {
                 throw new IllegalStateException("secret");
@@ -72,7 +74,7 @@ class ApiServerTest {
 
     @Test
     void when_the_body_was_not_read_then_the_response_closes_the_connection() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port);
                 Socket socket = new Socket("127.0.0.1", port)) {
             server.serve(new Router());
@@ -87,7 +89,7 @@ class ApiServerTest {
 
     @Test
     void when_path_and_query_are_encoded_then_the_request_decodes_them() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
             server.serve(new Router()
                     .add(
@@ -104,7 +106,7 @@ class ApiServerTest {
 
     @Test
     void when_two_hundred_clients_do_not_finish_their_bodies_then_other_requests_succeed() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         List<Socket> slow = new ArrayList<>();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
             server.serve(new Router()
@@ -134,7 +136,7 @@ class ApiServerTest {
     /** A database server that hangs must not keep other clusters from getting a new master. */
     @Test
     void when_requests_wait_for_database_servers_then_others_change_masters() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         CountDownLatch answered = new CountDownLatch(1);
         AtomicInteger waiting = new AtomicInteger();
         List<Socket> slow = new ArrayList<>();
@@ -170,7 +172,7 @@ class ApiServerTest {
     /** Nobody needs a credential for them. */
     @Test
     void when_open_paths_get_large_bodies_that_never_end_then_other_requests_have_memory() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         List<Socket> slow = new ArrayList<>();
         int length = 1024 * 1024;
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
@@ -218,9 +220,10 @@ class ApiServerTest {
         return Duration.ofNanos(System.nanoTime() - started);
     }
 
+    @Tag("long")
     @Test
     void when_a_head_arrives_too_slowly_then_its_connection_is_closed_and_idle_ones_stay_open() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         String good = "GET /x HTTP/1.1\r\nHost: localhost\r\n\r\n";
         try (ApiServer server = withShortTimeouts(port);
                 Socket first = new Socket("127.0.0.1", port);
@@ -253,7 +256,7 @@ class ApiServerTest {
     @Test
     void when_clients_do_not_read_large_responses_then_other_large_ones_are_503_and_short_ones_succeed()
             throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         String list = "x".repeat(Math.toIntExact(Runtime.getRuntime().maxMemory() / 8 * 3 / 5));
         List<Socket> silent = new ArrayList<>();
         try (ApiServer server = withShortTimeouts(port)) {
@@ -285,7 +288,7 @@ class ApiServerTest {
 
     @Test
     void when_a_client_expects_100_continue_for_a_body_that_is_too_large_then_it_is_413_at_once() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port);
                 Socket socket = new Socket("127.0.0.1", port)) {
             server.serve(new Router()
@@ -304,7 +307,7 @@ class ApiServerTest {
 
     @Test
     void when_a_body_of_ten_megabytes_has_no_content_length_then_it_is_413() throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
             server.serve(new Router().add("POST", "/x", request -> ApiResponse.text(200, request.body())));
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/x"))

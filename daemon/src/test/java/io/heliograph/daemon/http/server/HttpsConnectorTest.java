@@ -11,9 +11,9 @@ import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.config.Configuration.Http;
 import io.heliograph.daemon.config.Configuration.HttpTls;
 import io.heliograph.daemon.fakes.LogLines;
-import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.URI;
@@ -36,10 +36,12 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The HTTP server with TLS. Its certificate is for 127.0.0.1, and signed by a test CA. */
+@Isolated("captures the log of the whole JVM")
 class HttpsConnectorTest {
 
     private static final Duration SOON = Patience.seconds(10);
@@ -50,7 +52,7 @@ class HttpsConnectorTest {
     private static final Tokens KNOWN =
             new Tokens(Map.of(), Map.of("CN=dc1", new Caller("deploy", Role.READ, "certificate")));
 
-    private final int port = TestNode.freePort();
+    private final int port = FreePorts.next();
 
     private ApiServer open() throws IOException {
         ApiServer server = ApiServer.open(

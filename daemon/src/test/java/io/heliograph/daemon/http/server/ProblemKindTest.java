@@ -11,6 +11,7 @@ import io.heliograph.daemon.config.Problem;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.InputStream;
@@ -219,7 +220,7 @@ class ProblemKindTest {
     private static Response atNodeWithAuthentication(ProblemKind kind) throws Exception {
         try (TestNode node = new TestNode(
                 "dc1",
-                Map.of("dc1", TestNode.freePort()),
+                Map.of("dc1", FreePorts.next()),
                 Authenticator.requiring(RouteAccessTest::tokens, InstantSource.system()),
                 null,
                 false)) {
@@ -241,7 +242,7 @@ class ProblemKindTest {
     }
 
     private static Response atServerWithOneRoute(ProblemKind kind) throws Exception {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         Configuration.Http settings = new Configuration.Http("127.0.0.1:" + port, TestNode.REQUEST_TIMEOUT);
         try (ApiServer server = ApiServer.open(
                 settings,

@@ -16,6 +16,7 @@ import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.raft.CommitOutcome;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Base64;
@@ -81,7 +82,7 @@ public class RouteAccessTest {
     private static TestNode newNode() throws Exception {
         return new TestNode(
                 "dc1",
-                Map.of("dc1", TestNode.freePort()),
+                Map.of("dc1", FreePorts.next()),
                 Authenticator.requiring(() -> TOKENS, InstantSource.system()),
                 null,
                 true);
@@ -359,7 +360,7 @@ public class RouteAccessTest {
     void when_a_state_changing_get_is_rejected_then_the_audit_line_names_the_caller() throws Exception {
         try (TestNode quiet = new TestNode(
                         "dc1",
-                        Map.of("dc1", TestNode.freePort()),
+                        Map.of("dc1", FreePorts.next()),
                         Authenticator.requiring(() -> TOKENS, InstantSource.system()),
                         null,
                         false);
@@ -391,8 +392,7 @@ public class RouteAccessTest {
 
     @Test
     void when_state_changing_gets_are_disabled_then_they_are_rejected() throws Exception {
-        try (TestNode quiet =
-                new TestNode("dc1", Map.of("dc1", TestNode.freePort()), Authenticator.open(), null, false)) {
+        try (TestNode quiet = new TestNode("dc1", Map.of("dc1", FreePorts.next()), Authenticator.open(), null, false)) {
             for (Router.RouteInfo route : quiet.routes()) {
                 if (route.method().equals("GET") && route.access().changes()) {
                     Reply reply = quiet.client.get(example(route.pattern()));
@@ -410,7 +410,7 @@ public class RouteAccessTest {
         Tokens tokens = tokens();
         try (TestNode other = new TestNode(
                 "dc1",
-                Map.of("dc1", TestNode.freePort()),
+                Map.of("dc1", FreePorts.next()),
                 Authenticator.requiring(() -> tokens, InstantSource.system()),
                 null,
                 true)) {

@@ -9,6 +9,7 @@ import io.heliograph.daemon.auth.SecretHash;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -87,7 +88,7 @@ class EventsAccessTest {
     void start() throws Exception {
         node = new TestNode(
                 "dc1",
-                Map.of("dc1", TestNode.freePort()),
+                Map.of("dc1", FreePorts.next()),
                 Authenticator.requiring(() -> tokens, InstantSource.system()),
                 null,
                 true);

@@ -8,6 +8,7 @@ import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.MemberChange;
 import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.RaftRole;
+import io.heliograph.testing.FreePorts;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,8 +24,8 @@ class MembersApiTest {
 
     @BeforeEach
     void start() throws Exception {
-        port = TestNode.freePort();
-        node = new TestNode("dc1", Map.of("dc1", port, "dc2", TestNode.freePort()));
+        port = FreePorts.next();
+        node = new TestNode("dc1", Map.of("dc1", port, "dc2", FreePorts.next()));
     }
 
     @AfterEach

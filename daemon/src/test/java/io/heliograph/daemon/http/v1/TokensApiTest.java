@@ -9,6 +9,7 @@ import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.FreePorts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -32,7 +33,7 @@ class TokensApiTest {
 
     @BeforeEach
     void start() throws Exception {
-        node = new TestNode("dc1", Map.of("dc1", TestNode.freePort()), authenticator, null, true);
+        node = new TestNode("dc1", Map.of("dc1", FreePorts.next()), authenticator, null, true);
         started.set(node);
         node.tokensFile = new Tokens(Map.of("admin", ADMIN), Map.of());
     }

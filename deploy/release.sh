@@ -2,13 +2,14 @@
 # Builds a release from the last commit, and tests it; or only a package, to install it.
 #
 #   deploy/release.sh --package VERSION
-#   deploy/release.sh [--offline] [--sign=KEY] VERSION [PREVIOUS]
+#   deploy/release.sh [--offline] [--no-test] [--sign=KEY] VERSION [PREVIOUS]
 #
 #   VERSION    for example 0.1.0
 #   PREVIOUS   the .deb file of the version before, to test the upgrade; without it, the new files with a lower version. It stays
 #              in the apt repository, so that operators can return to it.
 #   --package  build the Debian package only: once, and without tests
 #   --offline  go on if the database of known vulnerabilities cannot be asked; never publish such a release
+#   --no-test  do not run test-release.sh at the end
 #   --sign     the GnuPG key of the apt repository; without it, a new one that is not kept, for tests
 #
 # Creates in target/release: a tarball and a Debian package that use the machine's Java, a container image with the newest Java
@@ -31,15 +32,17 @@ fail() {
 
 package_only=
 offline=
+test=yes
 key=
 declare -a arguments=()
 for argument in "$@"; do
   case "$argument" in
     --package) package_only=yes ;;
     --offline) offline=yes ;;
+    --no-test) test= ;;
     --sign=?*) key="${argument#*=}" ;;
     -h | --help)
-      sed -n '2,19s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,20s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     -*) fail "unknown option $argument; see --help" ;;
@@ -259,10 +262,5 @@ status=0
 [ "$status" -ne 1 ] || fail "a library has a known vulnerability: see above"
 [ "$status" -eq 0 ] || [ -n "$offline" ] || fail "the libraries were not checked: see above, or use --offline for a test"
 
-if [ -z "$previous" ]; then
-  write_control "0.0.1~before" "$work/package"
-  previous="$work/heliograph_before.deb"
-  dpkg-deb --root-owner-group -Zzstd -z1 --build "$work/package" "$previous" >/dev/null
-fi
-"$root/deploy/test-release.sh" "$release" "$previous"
 rm -rf "$work"
+[ -z "$test" ] || "$root/deploy/test-release.sh" "$release" ${previous:+"$previous"}

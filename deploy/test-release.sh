@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Tests a release on this machine: installs the package before it, starts a node, upgrades, and purges. Runs the image, too.
 #
-#   deploy/test-release.sh DIRECTORY PREVIOUS
+#   deploy/test-release.sh DIRECTORY [PREVIOUS]
 #
 #   DIRECTORY  the files that release.sh created
-#   PREVIOUS   the .deb file of the version before
+#   PREVIOUS   the .deb file of the version before; without it, the new files with a lower version
 #
 # Needs root on Debian or Ubuntu, and a machine without Heliograph. Without a Docker engine, the image and the Compose file are
 # not tested. CONSUL_IMAGE and HAPROXY_IMAGE replace the official images.
 set -euo pipefail
 
 release="$(cd "$1" && pwd)"
-previous="$(readlink -f "$2")"
+previous="${2:+$(readlink -f "$2")}"
 work="$(mktemp -d)"
 http=$((20000 + RANDOM % 5000))
 raft=$((http + 5000))
@@ -94,6 +94,13 @@ check_manual_pages() {
     grep -qF "$text" "$work/heliograph.1" || fail "the manual page heliograph(1) lacks '$text'"
   done
 }
+
+if [ -z "$previous" ]; then
+  previous="$work/heliograph_before.deb"
+  dpkg-deb --raw-extract "$package" "$work/before"
+  sed -i 's/^Version: .*/Version: 0.0.1~before/' "$work/before/DEBIAN/control"
+  dpkg-deb --root-owner-group -Zzstd -z1 --build "$work/before" "$previous" >/dev/null
+fi
 
 say "installing the version before"
 install_package "$previous"

@@ -27,5 +27,5 @@ fi
 cd "$here/.."
 mvn -B -ntp -q -P '!lint' verify -pl integration-tests -am -Dheliograph.servers=containers ${images[@]+"${images[@]}"} \
   -Dtest=NoSuch -Dsurefire.failIfNoSpecifiedTests=false -Dit.test='*StoreIT,ServersIT' \
-  -Dfailsafe.failIfNoSpecifiedTests=false "$@"
+  -DforkCount=2 -Dmaven.test.redirectTestOutputToFile -Dfailsafe.failIfNoSpecifiedTests=false "$@"
 echo "container tests: passed"

@@ -86,6 +86,14 @@ class SeveralNodesTest {
                         "POST /v1/stores/zk/adopt {}");
     }
 
+    /** Resolved, this path would be the one that pauses all clusters. */
+    @Test
+    void when_an_alias_is_a_dot_segment_then_no_request_is_sent() {
+        run("pause", "..", "--for", "1h").expectFailure(2, "'.' and '..' are not valid names");
+        assertThat(first.requests).isEmpty();
+        assertThat(second.requests).isEmpty();
+    }
+
     @Test
     void when_a_node_is_stopping_then_the_next_one_gets_the_write() {
         first.respond(

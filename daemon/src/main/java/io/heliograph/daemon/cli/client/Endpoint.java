@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
+import java.util.regex.Pattern;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.net.URI;
@@ -11,6 +12,9 @@ import okhttp3.HttpUrl;
  * @param base URL without a trailing slash
  */
 public record Endpoint(String base) {
+
+    /** A segment that is "." or "..", also percent-encoded (RFC 3986, section 5.2.4). */
+    private static final Pattern DOT_SEGMENT = Pattern.compile("[^?]*/(\\.|%2[eE]){1,2}([/?#]|$)");
 
     /**
      * @param text URL; a trailing {@code /api}, as in orchestrator-client's settings, is ignored
@@ -52,8 +56,15 @@ public record Endpoint(String base) {
         return new CliException(ExitCodes.USAGE, "'" + text + "' is not a URL like http://127.0.0.1:3000");
     }
 
-    /** URL of an API path on this node. */
+    /**
+     * URL of an API path on this node.
+     *
+     * @throws CliException with exit code 2 if the path is invalid, or has a segment that OkHttp would resolve
+     */
     HttpUrl at(String path) {
+        if (DOT_SEGMENT.matcher(path).lookingAt()) {
+            throw new CliException(ExitCodes.USAGE, "'.' and '..' are not valid names: " + path);
+        }
         try {
             return HttpUrl.get(URI.create(base + path).toString());
         } catch (IllegalArgumentException e) {

@@ -43,7 +43,8 @@
     <!-- Java's optimizing compiler (4) costs more than it saves, unless thousands of histories are simulated. -->
     <tests.compiler>1</tests.compiler>
     <!-- A test that hangs fails, even if it ignores interrupts, and the next one begins. -->
-    <tests.limits>-Djunit.jupiter.execution.timeout.default=15m -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
+    <tests.timeout>15m</tests.timeout>
+    <tests.limits>-Djunit.jupiter.execution.timeout.default=${tests.timeout} -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
     <!-- Lifted transitive dependencies: the stock versions are outdated -->
     <netty.version>4.1.141.Final</netty.version>

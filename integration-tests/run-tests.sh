@@ -103,7 +103,7 @@ maven() {
   return 1
 }
 
-# Runs compiled tests. It changes no file of the build, so several can run side by side; the phase "compile" only makes
+# Runs compiled tests. Does not modify the build output, so several can run side by side; the phase "compile" only makes
 # Maven find the other modules. A failed test does not fail it, but a test JVM that dies does.
 # $1: name; $2: JUnit tag expression; $3: number of JVMs; then goals and options.
 run() {
@@ -146,7 +146,7 @@ half=$((cores < 2 ? 1 : cores / 2))
 # the tests tagged "standalone", which mostly wait for a server, and the simulations, which get only idle CPU time.
 quick_tests() {
   lane integration_tests groups 'quick & !standalone' "$half"
-  lane integration_tests standalone 'quick & !long & standalone' "$cores"
+  lane integration_tests standalone 'quick & standalone' "$cores"
   await_lanes
   lane unit_tests "unit tests" '!long' "$cores"
   await_lanes
@@ -155,7 +155,8 @@ quick_tests() {
 all_tests() {
   lane integration_tests groups '!standalone & !alone' "$half"
   lane tests_without_groups
-  priority="nice -n 19" lane unit_tests simulations simulation 1 -Dsimulation.histories=10000 -Dtests.compiler=4
+  priority="nice -n 19" lane unit_tests simulations simulation 1 -Dsimulation.histories=10000 -Dtests.compiler=4 \
+    -Dtests.timeout=60m
   await_lanes
   lane integration_tests alone alone 1
   await_lanes

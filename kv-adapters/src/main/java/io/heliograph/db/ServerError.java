@@ -20,11 +20,6 @@ public final class ServerError extends Exception {
         return code.equals("57P03");
     }
 
-    /** Whether a lock was not free in time, because another statement runs. */
-    public boolean isLockTimeout() {
-        return code.equals("1205");
-    }
-
     String code() {
         return code;
     }

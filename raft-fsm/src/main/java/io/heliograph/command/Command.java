@@ -80,7 +80,7 @@ public sealed interface Command {
      * @param register whether to register an unknown alias or to reject it
      * @param reason reason for the failover history; at most {@value #MAX_REASON} characters
      * @param decidedAt time on the leader, in milliseconds since 1970
-     * @param generation number of the promotion, which a failover tool counts; 0 for none. The command is rejected if the cluster has
+     * @param generation promotion number assigned by the failover tool; 0 for none. The command is rejected if the cluster has
      *     a master of a higher generation, so late and repeated calls of the tool change nothing
      */
     record SetMaster(

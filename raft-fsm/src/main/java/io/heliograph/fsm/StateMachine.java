@@ -704,9 +704,9 @@ public final class StateMachine {
             // the commands that revoke the other administrators name this one by its hash
             revoked.add(known.hash());
         }
-        boolean isInFile = revoked.addAll(command.fileHashes());
+        boolean hasNewRevocation = revoked.addAll(command.fileHashes());
         now.setTokens(new AccessTokens(next, revoked));
-        return new Done(Revision.NONE, known != null || isInFile, List.of());
+        return new Done(Revision.NONE, known != null || hasNewRevocation, List.of());
     }
 
     /** Encodes the state: the same bytes on every node that applied the same commands. */

@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.ForgetCluster;
@@ -26,8 +27,16 @@ final class Machine implements StateListener {
     static final String PREFIX = "mysql/master";
 
     final List<String> events = new ArrayList<>();
-    final StateMachine machine = new StateMachine(CLUSTER, this);
+    final StateMachine machine;
     private long index;
+
+    Machine() {
+        this(FormatLevel.SUPPORTED.highest());
+    }
+
+    Machine(int highestLevel) {
+        machine = new StateMachine(CLUSTER, this, highestLevel);
+    }
 
     @Override
     public void changed(Collection<String> heads) {

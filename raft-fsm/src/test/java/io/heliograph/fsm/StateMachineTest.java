@@ -276,6 +276,14 @@ class StateMachineTest {
     }
 
     @Test
+    void when_the_format_level_is_raised_then_it_never_falls() {
+        Machine newer = new Machine(2);
+        newer.done(new Command.RaiseLevel(2));
+        assertThat(newer.done(new Command.RaiseLevel(1)).changed()).isFalse();
+        assertThat(newer.machine.state().level()).isEqualTo(2);
+    }
+
+    @Test
     void when_masters_are_submitted_then_only_known_clusters_are_republished() {
         m.register("a", "db1:3306");
         m.events.clear();

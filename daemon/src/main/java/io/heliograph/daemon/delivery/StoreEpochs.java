@@ -182,7 +182,7 @@ public final class StoreEpochs {
         }
     }
 
-    /** For stores whose owner key has no group number: those that a group wrote to before it had one, and copies of only the masters' keys. */
+    /** Fallback when the owner key has no group number, for example in a copy of only the master keys. */
     private static Revision highestRevision(Delivery delivery, String prefix, String name, StoreAdapter adapter)
             throws StoreException {
         try {

@@ -23,7 +23,7 @@ final class KeyPage {
             Path.of("src", "main", "java", "io", "heliograph", "daemon", "config", "Configuration.java");
     private static final Path INTRODUCTION = Path.of("src", "test", "resources", "configuration", "introduction.md");
     private static final Pattern COMMENT = Pattern.compile(
-            "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:@Key.Removed\\(\\S*\\)\\s*)?(?:public |default )?(?:record|String) (\\w+)");
+            "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.+?)(?= @param |$)");
 
     /**

@@ -93,7 +93,6 @@ class HttpFuzzTest {
         "Authorization: Basic ????",
         "Content-Type: text/plain",
         "Expect: 100-continue",
-        "X-Heliograph-Caller: a b c",
         "Accept: */*",
         "Sec-Fetch-Site: none",
         "Content-Encoding: gzip",

@@ -80,7 +80,6 @@ class ZooKeeperStoreIT extends ServerStoreContract {
         assertThat(store().read(tree())).extracting(StoredEntry::key).contains(tree() + "/chroot/a/port");
     }
 
-    @Tag("long")
     @Test
     void when_the_names_below_one_node_exceed_a_mebibyte_then_they_can_be_read() throws Exception {
         String name = "n".repeat(110);

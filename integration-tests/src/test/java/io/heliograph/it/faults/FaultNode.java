@@ -94,7 +94,7 @@ final class FaultNode {
                         "listen",
                         network.endpoint(id).http().substring("https://".length()),
                         "tls",
-                        tls,
+                        Map.of("certificate", "node.pem", "key", "node.key"),
                         "auth",
                         Map.of("tokens-file", "tokens.yaml")));
         configuration.put("kv", Map.of("entry-prefixes", "/"));

@@ -165,7 +165,7 @@ all_tests() {
 tests_without_groups() {
   local status=0
   unit_tests "unit tests" '!simulation' "$half" || status=1
-  integration_tests standalone standalone "$half" || status=1
+  integration_tests standalone standalone "$cores" || status=1
   return "$status"
 }
 

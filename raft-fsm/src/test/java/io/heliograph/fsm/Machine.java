@@ -1,6 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.ForgetCluster;
@@ -8,6 +7,7 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Refused;

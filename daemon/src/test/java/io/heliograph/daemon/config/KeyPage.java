@@ -22,8 +22,8 @@ final class KeyPage {
     private static final Path RECORDS =
             Path.of("src", "main", "java", "io", "heliograph", "daemon", "config", "Configuration.java");
     private static final Path INTRODUCTION = Path.of("src", "test", "resources", "configuration", "introduction.md");
-    private static final Pattern COMMENT = Pattern.compile(
-            "(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");
+    private static final Pattern COMMENT =
+            Pattern.compile("(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.+?)(?= @param |$)");
 
     /**

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,8 +19,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HeliographGroupIT {
     private static final Duration SOON = Patience.seconds(30);
 
+    @RegisterExtension
+    static final SharedGroup NODES =
+            new SharedGroup(() -> HeliographGroup.builder().withRaftRelays());
+
     @Test
     void when_the_leader_is_killed_then_a_failover_is_still_delivered_to_every_consul() {
+        NODES.discard();
         List<ConsulServer> consuls = new ArrayList<>();
         List<KeyWatcher> watchers = new ArrayList<>();
         try {
@@ -65,42 +71,40 @@ class HeliographGroupIT {
     @ParameterizedTest
     @EnumSource
     void when_the_leader_is_disconnected_then_the_others_elect_one_and_it_catches_up(Fault fault) {
-        try (HeliographGroup group = HeliographGroup.builder().withRaftRelays().start()) {
-            HeliographNode old = group.awaitLeader();
-            switch (fault) {
-                case CUT -> group.cut(old.id());
-                case FREEZE -> group.freeze(old.id());
-                case HANG -> group.hang(old.id());
-            }
-            HeliographNode next = group.awaitLeaderAmong(group.others(old));
-            next.put("/v1/clusters/main", master("127.0.0.81:3306")).orThrow();
-            Awaitility.await("the old leader to lose its quorum").atMost(SOON).until(() -> old.status()
-                    .map(status -> !status.path("hasQuorum").asBoolean())
-                    .orElse(false));
-
-            group.heal(old.id());
-            group.awaitSameState();
-            assertThat(old.get("/v1/clusters/main").orThrow().path("master").asText())
-                    .isEqualTo("127.0.0.81:3306");
+        HeliographGroup group = NODES.get();
+        HeliographNode old = group.awaitLeader();
+        switch (fault) {
+            case CUT -> group.cut(old.id());
+            case FREEZE -> group.freeze(old.id());
+            case HANG -> group.hang(old.id());
         }
+        HeliographNode next = group.awaitLeaderAmong(group.others(old));
+        next.put("/v1/clusters/main", master("127.0.0.81:3306")).orThrow();
+        Awaitility.await("the old leader to lose its quorum").atMost(SOON).until(() -> old.status()
+                .map(status -> !status.path("hasQuorum").asBoolean())
+                .orElse(false));
+
+        group.heal(old.id());
+        group.awaitSameState();
+        assertThat(old.get("/v1/clusters/main").orThrow().path("master").asText())
+                .isEqualTo("127.0.0.81:3306");
     }
 
     @Test
     void when_a_node_is_paused_wiped_or_stopped_then_it_recovers() {
-        try (HeliographGroup group = HeliographGroup.builder().start()) {
-            HeliographNode follower = group.others(group.awaitLeader()).get(0);
-            follower.pause();
-            assertThat(follower.status()).isEmpty();
-            follower.resume();
-            Awaitility.await().atMost(SOON).until(() -> follower.status().isPresent());
+        HeliographGroup group = NODES.get();
+        HeliographNode follower = group.others(group.awaitLeader()).get(0);
+        follower.pause();
+        assertThat(follower.status()).isEmpty();
+        follower.resume();
+        Awaitility.await().atMost(SOON).until(() -> follower.status().isPresent());
 
-            assertThat(follower.terminate()).as(follower::lastLines).isIn(0, 143);
-            follower.wipeData();
-            assertThat(follower.dataDir()).doesNotExist();
-            follower.start();
-            group.awaitSameState();
-            assertThat(group.cli("--version").exitCode()).isZero();
-        }
+        assertThat(follower.terminate()).as(follower::lastLines).isIn(0, 143);
+        follower.wipeData();
+        assertThat(follower.dataDir()).doesNotExist();
+        follower.start();
+        group.awaitSameState();
+        assertThat(group.cli("--version").exitCode()).isZero();
     }
 
     private static int indexOf(HeliographGroup group, HeliographNode node) {

@@ -60,7 +60,8 @@ public final class SharedGroup implements AfterEachCallback, AfterAllCallback {
         discard();
     }
 
-    private void discard() {
+    /** Closes the group now, for a test that starts one of its own. */
+    public void discard() {
         if (group != null) {
             group.close();
         }

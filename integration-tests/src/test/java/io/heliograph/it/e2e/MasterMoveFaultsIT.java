@@ -168,17 +168,20 @@ class MasterMoveFaultsIT extends MoveFixture {
         databases.run(1, "create table slow (i int)");
         try (WritingApplication application = application();
                 Connection busy = connect(1);
-                Statement statement = busy.createStatement()) {
+                Statement statement = busy.createStatement();
+                Connection holder = connect(1);
+                Statement gate = holder.createStatement()) {
             application.awaitWrites(20);
+            gate.execute("do get_lock('gate', 0)");
             CompletableFuture<Boolean> slow = CompletableFuture.supplyAsync(() -> {
                 try {
-                    return statement.execute("insert into slow select sleep(20)");
+                    return statement.execute("insert into slow select get_lock('gate', 120)");
                 } catch (SQLException e) {
                     throw new IllegalStateException(e);
                 }
             });
             await("the statement").atMost(SOON).until(() -> ask(
-                            1, "select count(*) from information_schema.processlist where state = 'User sleep'")
+                            1, "select count(*) from information_schema.processlist where state = 'User lock'")
                     .equals("1"));
             HeliographNode leader = group.awaitLeader();
             CompletableFuture<JsonResponse> first = CompletableFuture.supplyAsync(() -> move(Map.of("to", address(2))));
@@ -197,6 +200,7 @@ class MasterMoveFaultsIT extends MoveFixture {
             application.awaitWrites(20);
             assertThat(master()).isEqualTo(1);
             assertThat(slow).as("the statement").isNotDone();
+            gate.execute("do release_lock('gate')");
             slow.join();
         }
     }

@@ -136,16 +136,20 @@ class OrchestratorClientFailureIT {
         HeliographNode leader = group.awaitLeader();
         HeliographNode follower = group.others(leader).get(0);
         HeliographNode other = group.others(leader).get(1);
-        paused(follower, () -> {
-            expectBoth(nodes.client(follower, other, leader), leader.httpUri() + "/api\n", "which-api");
-            submits(nodes.client(follower, other, leader));
-            submits(nodes.client(follower, other));
-        });
+        // in parallel, because each waits for the paused node until its timeout
+        paused(
+                follower,
+                () -> inParallel(
+                        () -> expectBoth(
+                                nodes.client(follower, other, leader), leader.httpUri() + "/api\n", "which-api"),
+                        () -> submits(nodes.client(follower, other, leader)),
+                        () -> submits(nodes.client(follower, other))));
         paused(leader, () -> {
             HeliographNode next = group.awaitLeaderAmong(group.others(leader));
-            expectBoth(nodes.client(leader, follower, other), next.httpUri() + "/api\n", "which-api");
-            submits(nodes.client(leader, follower, other));
-            expectBoth(nodes.client(leader, follower, other), "healthy\n", "raft-health");
+            inParallel(
+                    () -> expectBoth(nodes.client(leader, follower, other), next.httpUri() + "/api\n", "which-api"),
+                    () -> submits(nodes.client(leader, follower, other)),
+                    () -> expectBoth(nodes.client(leader, follower, other), "healthy\n", "raft-health"));
         });
     }
 

@@ -9,6 +9,7 @@ import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new group takes over a store that holds the revisions of its predecessor. */
@@ -41,6 +42,7 @@ class RebuiltGroupIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_the_old_group_left_only_a_deletion_then_the_first_write_of_the_next_group_is_newer() {
         String head = "mysql/master/gone";

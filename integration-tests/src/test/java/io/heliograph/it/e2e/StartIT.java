@@ -21,6 +21,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts groups of one and five nodes, and checks starts that must fail with an exit code and a one-line message. */
@@ -49,6 +50,7 @@ class StartIT {
         return ours.get(0);
     }
 
+    @Tag("standalone")
     @Test
     void when_a_group_has_one_node_then_it_keeps_acknowledged_writes_after_a_kill() {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").start()) {
@@ -86,6 +88,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_the_configuration_is_invalid_then_every_message_names_file_line_and_key() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {
@@ -104,6 +107,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_the_node_accepts_requests_then_systemd_is_notified() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build();
@@ -140,6 +144,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_a_port_is_in_use_then_the_message_names_the_key_and_nothing_is_written() throws IOException {
         for (String section : List.of("http", "raft")) {
@@ -157,6 +162,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_the_data_directory_is_in_use_or_belongs_to_another_node_then_the_message_names_it() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").start();
@@ -181,6 +187,7 @@ class StartIT {
         return node.log().lines().reduce((first, last) -> last).orElse("");
     }
 
+    @Tag("standalone")
     @Test
     void when_the_data_directory_is_from_an_earlier_build_then_the_server_exits_with_13_and_creates_nothing()
             throws IOException {
@@ -196,6 +203,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_the_snapshot_is_damaged_then_the_server_exits_with_10_and_names_the_file() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").start()) {
@@ -214,6 +222,7 @@ class StartIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_a_node_is_empty_and_only_knows_itself_then_it_exits_with_12_until_it_is_bootstrapped_once()
             throws IOException {

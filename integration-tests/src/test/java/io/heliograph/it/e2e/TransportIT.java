@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections between nodes: TLS, rejected peers, and floods of connections. */
@@ -113,6 +114,7 @@ class TransportIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_a_certificate_file_is_missing_then_server_and_check_config_name_file_and_key() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {
@@ -138,6 +140,7 @@ class TransportIT {
         }
     }
 
+    @Tag("standalone")
     @Test
     void when_a_node_listens_without_tls_on_a_public_address_then_it_logs_a_warning() throws IOException {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.cli.client;
 
-import java.util.regex.Pattern;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.net.URI;
+import java.util.regex.Pattern;
 import okhttp3.HttpUrl;
 
 /**

@@ -25,7 +25,9 @@ else
   done
 fi
 cd "$here/.."
-mvn -B -ntp -q -P '!lint' verify -pl integration-tests -am -Dheliograph.servers=containers ${images[@]+"${images[@]}"} \
-  -Dtest=NoSuch -Dsurefire.failIfNoSpecifiedTests=false -Dit.test='*StoreIT,ServersIT' \
+# These tests start no daemon, so the distribution is not built. MySQL has no image here.
+mvn -B -ntp -q -P '!lint' test-compile failsafe:integration-test failsafe:verify -pl integration-tests -am \
+  -Dheliograph.servers=containers ${images[@]+"${images[@]}"} \
+  -Dit.test='stores/*StoreIT,!MySqlStoreIT,ServersIT' \
   -DforkCount=2 -Dmaven.test.redirectTestOutputToFile -Dfailsafe.failIfNoSpecifiedTests=false "$@"
 echo "container tests: passed"

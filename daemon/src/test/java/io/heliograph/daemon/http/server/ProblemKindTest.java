@@ -266,7 +266,9 @@ class ProblemKindTest {
     /** Sends a write on a connection that was opened before the node began to stop. */
     private Response stopping() throws IOException {
         try (Socket socket = new Socket("127.0.0.1", node.port())) {
-            raw(socket, "GET /v1/clusters HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            // Connections are accepted in order, so this response proves that the first one is open. A request on the
+            // first one would not do: Jetty closes a connection whose response completes after the shutdown has begun.
+            raw(node.port(), "GET /v1/clusters HTTP/1.1\r\nHost: localhost\r\n\r\n");
             node.drain();
             Response response = raw(
                     socket,
@@ -316,7 +318,9 @@ class ProblemKindTest {
         InputStream in = socket.getInputStream();
         StringBuilder head = new StringBuilder();
         while (head.indexOf("\r\n\r\n") < 0) {
-            head.append(new String(in.readNBytes(1), StandardCharsets.ISO_8859_1));
+            int next = in.read();
+            assertThat(next).as("the byte after '%s'", head).isNotNegative();
+            head.append((char) next);
         }
         int length = Integer.parseInt(field(head, "Content-Length"));
         String body = new String(in.readNBytes(length), StandardCharsets.UTF_8);

@@ -29,7 +29,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- What the product stands on -->
+    <!-- Direct dependencies -->
     <atomix.version>3.1.12</atomix.version>
     <consul-client.version>1.5.3</consul-client.version>
     <curator.version>5.9.0</curator.version>
@@ -46,7 +46,7 @@
     <tests.timeout>15m</tests.timeout>
     <tests.limits>-Djunit.jupiter.execution.timeout.default=${tests.timeout} -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
-    <!-- Lifted transitive dependencies: the stock versions are outdated -->
+    <!-- Overrides of outdated transitive dependencies -->
     <netty.version>4.1.141.Final</netty.version>
     <guava.version>33.8.0-jre</guava.version>
     <kryo.version>4.0.3</kryo.version>
@@ -514,7 +514,7 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- the version that the program says it is -->
+                <!-- the version that the program reports -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
             </archive>
@@ -576,7 +576,7 @@
   </build>
 
   <profiles>
-    <!-- The linters read javac's insides, so each release of them runs on some JDKs only; the product builds without. -->
+    <!-- The linters use javac internals, so each release supports only some JDKs; the product builds without them. -->
     <profile>
       <id>lint</id>
       <activation>

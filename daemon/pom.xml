@@ -149,7 +149,7 @@
                 <property name="share" value="${project.build.directory}/share"/>
                 <mkdir dir="${share}/bash-completion/completions"/>
                 <property name="main" value="io.heliograph.daemon.cli.Main"/>
-                <!-- the jar knows its version -->
+                <!-- the jar, not the classes directory: its manifest has the version -->
                 <path id="packaged">
                   <pathelement location="${project.build.directory}/${project.build.finalName}.jar"/>
                   <restrict>
@@ -254,7 +254,7 @@
                     <mkdir dir="${work}/classes"/>
                     <path id="generator">
                       <pathelement location="${work}/classes"/>
-                      <!-- the jar knows its version -->
+                      <!-- the jar, not the classes directory: its manifest has the version -->
                       <pathelement location="${project.build.directory}/${project.build.finalName}.jar"/>
                       <restrict>
                         <path refid="maven.runtime.classpath"/>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs three data centres on this machine: starts three nodes on loopback, registers a cluster, publishes a failover and
+# Runs three data centres on this machine: starts three nodes on loopback, registers a cluster, publishes a new master and
 # prints the keys in each data centre's store.
 #
 #   quickstart.sh [--build] [--check] [--with-consul]
@@ -127,7 +127,7 @@ build() {
 
 is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# Prints as many free ports as asked for, all different.
+# Prints $1 distinct free ports.
 free_ports() {
   local found=0 port taken=" "
   while [ "$found" -lt "$1" ]; do
@@ -160,7 +160,7 @@ choose_ports() {
 # Creates certificates, tokens and configurations, and makes the commands below use them.
 write_configurations() {
   local i
-  "$heliograph" init --cluster quickstart --directory "$work" --data-dir data \
+  "$heliograph" init --group quickstart --directory "$work" --data-dir data \
     "dc1=127.0.0.1:${http[0]},${raft[0]}" "dc2=127.0.0.1:${http[1]},${raft[1]}" "dc3=127.0.0.1:${http[2]},${raft[2]}" \
     >/dev/null || fail "no configurations: see the message above"
   for i in 0 1 2; do
@@ -258,9 +258,9 @@ for i in 0 1 2; do
 done
 await_leader
 
-step "Registering a cluster, then publishing a failover"
-run cluster set mycluster 127.0.0.1:3306
-run failover mycluster 127.0.0.2:3306 --reason quickstart
+step "Registering a cluster, then publishing a new master"
+run cluster add mycluster 127.0.0.1:3306
+run publish mycluster 127.0.0.2:3306 --reason quickstart
 
 step "Keys in each data centre's own store"
 verify
@@ -283,9 +283,9 @@ step "The nodes run until Ctrl-C. In another terminal:"
 printf '  export PATH=%q:"$PATH"\n' "$(dirname "$heliograph")"
 printf '  export XDG_CONFIG_HOME=%q\n' "$XDG_CONFIG_HOME"
 say "  heliograph status"
-say "  heliograph failover mycluster 127.0.0.3:3306"
+say "  heliograph publish mycluster 127.0.0.3:3306"
 say "  heliograph kv list mysql/master --store internal"
-say "  kill -9 ${node_pid[0]}    # dc1 crashes; another node leads, and failovers still work"
+say "  kill -9 ${node_pid[0]}    # dc1 crashes; the other two elect a leader, and publish still works"
 say "Web page of a node: $(node_url 1)"
 say "  The browser does not know its CA. The page asks for the token in $work/cli/admin.token."
 while :; do sleep 3600 & wait $! || true; done

@@ -5,10 +5,10 @@
 #   deploy/release.sh [--offline] [--no-test] [--sign=KEY] VERSION [PREVIOUS]
 #
 #   VERSION    for example 0.1.0
-#   PREVIOUS   the .deb file of the version before, to test the upgrade; without it, the new files with a lower version. It stays
+#   PREVIOUS   the .deb file of the previous version, to test the upgrade; without it, the new files with a lower version. It stays
 #              in the apt repository, so that operators can return to it.
 #   --package  build the Debian package only: once, and without tests
-#   --offline  go on if the database of known vulnerabilities cannot be asked; never publish such a release
+#   --offline  continue if the vulnerability database is unreachable; never publish such a release
 #   --no-test  do not run test-release.sh at the end
 #   --sign     the GnuPG key of the apt repository; without it, a new one that is not kept, for tests
 #
@@ -63,7 +63,7 @@ SOURCE_DATE_EPOCH="$(git -c "safe.directory=$root" -C "$root" log -1 --format=%c
 export SOURCE_DATE_EPOCH
 package="heliograph_${version}_all.deb"
 
-# A tar file depends on the content only.
+# Creates a reproducible tar file.
 pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" "$@"; }
 
 # Builds the last commit in the directory $1.
@@ -147,7 +147,7 @@ build_java() {
   say "image: $("$1/bin/java" --version | sed -n 2p)"
 }
 
-# A class archive is valid for one path: this shows the files in $1 there, to its own processes only.
+# A class archive is valid for one path: this mounts $1 there, in a private mount namespace.
 make_archive() {
   mkdir /usr/lib/heliograph 2>/dev/null || return 1
   local status=0
@@ -193,8 +193,8 @@ JSON
   pack -C "$image" -cf - manifest.json config.json layer.tar | gzip -6n >"$release/heliograph-$version-image.tar.gz"
 }
 
-# A flat repository: the packages, their list, and its signature. Machines reject it after half a year: whoever answers for the web server
-# could otherwise hide updates for ever.
+# A flat repository: the packages, their list, and its signature. It expires after half a year: an attacker who controls the web
+# server could otherwise withhold updates indefinitely.
 build_repository() {
   local apt="$release/apt" keys="${GNUPGHOME:-$HOME/.gnupg}" format='%a, %d %b %Y %T UTC'
   mkdir "$apt"

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Tests a release on this machine: installs the package before it, starts a node, upgrades, and purges. Runs the image, too.
+# Tests a release on this machine: installs the previous package, starts a node, upgrades, and purges. Runs the image, too.
 #
 #   deploy/test-release.sh DIRECTORY [PREVIOUS]
 #
 #   DIRECTORY  the files that release.sh created
-#   PREVIOUS   the .deb file of the version before; without it, the new files with a lower version
+#   PREVIOUS   the .deb file of the previous version; without it, the new files with a lower version
 #
 # Needs root on Debian or Ubuntu, and a machine without Heliograph. Without a Docker engine, the image and the Compose file are
 # not tested. CONSUL_IMAGE and HAPROXY_IMAGE replace the official images.
@@ -53,7 +53,7 @@ trap cleanup EXIT
 trap 'exit 130' INT TERM
 
 install_package() { DEBIAN_FRONTEND=noninteractive apt-get -y -q install --allow-downgrades "$1" >>"$work/apt.log" 2>&1; }
-# apt runs without rights, and knows this repository only.
+# apt drops its privileges to read the repository, and uses no other source.
 install_from_repository() {
   local apt="$work/apt"
   mkdir -p "$apt/lists/partial"
@@ -86,7 +86,7 @@ master() { heliograph kv get mysql/master/orders; }
 check_manual_pages() {
   local pages="$work/unpacked/usr/share/man/man1" command text
   dpkg-deb -x "$package" "$work/unpacked"
-  for command in $(heliograph --help | sed -n '/^Commands:/,/^$/s/^  \([a-z][a-z-]*\).*/\1/p') cluster-list; do
+  for command in $(heliograph --help | sed -n '1,/^Examples:/s/^  \([a-z][a-z-]*\).*/\1/p') cluster-list; do
     [ -s "$pages/heliograph-$command.1.gz" ] || fail "there is no manual page heliograph-$command"
   done
   gzip -dc "$pages/heliograph.1.gz" >"$work/heliograph.1"
@@ -102,21 +102,21 @@ if [ -z "$previous" ]; then
   dpkg-deb --root-owner-group -Zzstd -z1 --build "$work/before" "$previous" >/dev/null
 fi
 
-say "installing the version before"
+say "installing the previous version"
 install_package "$previous"
 echo '# edited' >>/etc/default/heliograph
-heliograph init --cluster release --directory "$work/release" "dc1=127.0.0.1:$http,$raft" >/dev/null
+heliograph init --group release --directory "$work/release" "dc1=127.0.0.1:$http,$raft" >/dev/null
 install -o heliograph -g heliograph -m 0600 "$work"/release/dc1/* /etc/heliograph/
 as_user heliograph bootstrap >/dev/null
 start_server
 mkdir "$work/settings"
 ln -s ../release/cli "$work/settings/heliograph"
 export XDG_CONFIG_HOME="$work/settings"
-await heliograph cluster set orders 127.0.0.1:3306
+await heliograph cluster add orders 127.0.0.1:3306
 
 say "upgrading to $(basename "$package")"
 install_from_repository
-await heliograph failover orders 127.0.0.2:3306 # the old server still runs
+await heliograph publish orders 127.0.0.2:3306 # the old server still runs
 stop_server
 start=$(date +%s%N)
 start_server
@@ -148,7 +148,7 @@ docker load -i "$release"/heliograph-*-image.tar.gz >"$work/load.log"
 image="heliograph:$(basename "$release"/heliograph-*-image.tar.gz | cut -d- -f2)"
 mkdir "$work/image"
 cat >"$work/image/heliograph.yaml" <<YAML
-cluster: image
+group: image
 node: { id: dc1, data-dir: /var/lib/heliograph }
 raft: { listen: "127.0.0.1:10008", members: { dc1: { raft: "127.0.0.1:10008", http: "http://127.0.0.1:3000" } } }
 http: { listen: "127.0.0.1:3000" }
@@ -158,7 +158,7 @@ docker create --name "heliograph-data-$$" -v /var/lib/heliograph "$image" >/dev/
 docker run --rm --volumes-from "heliograph-data-$$" -v "$work/image:/etc/heliograph:ro" "$image" bootstrap >/dev/null
 container="$(docker run -d --volumes-from "heliograph-data-$$" -v "$work/image:/etc/heliograph:ro" "$image")"
 docker rm "heliograph-data-$$" >/dev/null
-await docker exec "$container" heliograph cluster set orders 127.0.0.1:3306
+await docker exec "$container" heliograph cluster add orders 127.0.0.1:3306
 docker stop "$container" >/dev/null
 [ "$(docker inspect -f '{{.State.ExitCode}}' "$container")" = 143 ] || fail "the container ended with another exit code than 143"
 docker logs "$container" >"$work/image.log" 2>&1
@@ -171,12 +171,12 @@ compose() {
   ! docker compose version >/dev/null 2>&1 || program="docker compose"
   $program -p "heliograph-test-$$" "$@"
 }
-# Prints the name of the server that HAProxy leads to.
+# Prints the name of the server that HAProxy routes to.
 server() { timeout 2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/3306 && head -n 1 <&3'; }
-leads_to() { [ "$(server)" = "$1" ]; }
+routes_to() { [ "$(server)" = "$1" ]; }
 is_composed=yes
 compose up -d >"$work/compose.log" 2>&1
-await compose exec -T dc1 heliograph cluster set orders db1:3306
-await leads_to db1
-compose exec -T dc2 heliograph failover orders db2:3306 >/dev/null
-await leads_to db2
+await compose exec -T dc1 heliograph cluster add orders db1:3306
+await routes_to db1
+compose exec -T dc2 heliograph publish orders db2:3306 >/dev/null
+await routes_to db2

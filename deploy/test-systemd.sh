@@ -44,7 +44,7 @@ await() {
   done
   fail "'$*' did not succeed in 60 s"
 }
-says() { [[ "$(operate status)" == *"$1"* ]]; }
+status_contains() { [[ "$(operate status)" == *"$1"* ]]; }
 service_pid() { run systemctl show --property MainPID --value heliograph; }
 
 trap cleanup EXIT
@@ -77,21 +77,21 @@ run systemctl is-system-running --wait >/dev/null 2>&1 || true # "degraded" with
 
 run apt-get -y -q install /root/heliograph.deb >"$work/install.log" 2>&1
 ! run systemctl is-active --quiet heliograph || fail "the installation started a node without a configuration"
-run sh -c 'cd /root && heliograph init --cluster test dc1=127.0.0.1 &&
+run sh -c 'cd /root && heliograph init --group test dc1=127.0.0.1 &&
   install -o heliograph -g heliograph -m 0600 test/dc1/* /etc/heliograph/ && mkdir settings && ln -s ../test/cli settings/heliograph' >/dev/null
 run setpriv --reuid heliograph --regid heliograph --init-groups heliograph bootstrap >/dev/null
 run systemctl enable --now --quiet heliograph || fail "the service does not start"
-await operate cluster set orders 127.0.0.1:3306
+await operate cluster add orders 127.0.0.1:3306
 
 run sh -c 'cd /etc/heliograph && cp -a heliograph.yaml /root && sed -i "s/^raft:/raft:\n  election-timeout: 900ms/" heliograph.yaml'
 run systemctl reload heliograph || fail "a valid configuration is not loaded"
 await run sh -c 'systemctl status heliograph | grep -q "Restart needed for: raft.election-timeout"'
-await says "dc1/configuration needs a restart"
+await status_contains "dc1/configuration needs a restart"
 run sh -c 'cp -a /root/heliograph.yaml /etc/heliograph && echo "unknown: 1" >>/etc/heliograph/heliograph.yaml'
-! run systemctl reload heliograph 2>/dev/null || fail "reload accepts a wrong configuration"
-await says "Run: sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"
+! run systemctl reload heliograph 2>/dev/null || fail "reload accepts an invalid configuration"
+await status_contains "Run: sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"
 run cp -a /root/heliograph.yaml /etc/heliograph/
-operate kv get mysql/master/orders >/dev/null || fail "the node does not continue after a wrong configuration"
+operate kv get mysql/master/orders >/dev/null || fail "the node does not continue after an invalid configuration"
 
 old="$(service_pid)"
 run kill -9 "$old"

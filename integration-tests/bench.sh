@@ -5,10 +5,10 @@
 #
 #   --clusters N,M   publish N clusters of five keys, then M; 1000,10000 by default
 #   --failovers N    time N failovers; 200 by default
-#   --parts P,…      "single" failovers, "mass" for 1,000 at once, "observed" for masters that die without a hook,
-#                    "observing" for the CPU time of that, "growth" for groups of 100 clusters up to the larger N;
+#   --parts P,…      "single" failovers, "mass" for 1,000 at once, "detected" for promotions without a hook,
+#                    "monitoring" for the CPU time of probes, "growth" for groups of 100 clusters up to the larger N;
 #                    default: the first three
-#   --former COMMIT  also build and measure this commit, and print its figures beside the others
+#   --former COMMIT  also build this commit, run its own benchmark, and print its figures beside the others
 #   --no-build       use the existing distribution and test classes
 #
 # Prints a Markdown table to standard output, and progress to standard error. It checks no limits. Needs a JDK 17 or
@@ -21,7 +21,7 @@ distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 clusters=1000,10000
 failovers=200
-parts=single,mass,observed
+parts=single,mass,detected
 former=
 build=yes
 
@@ -48,8 +48,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6},[0-9]{1,6}$ ]] || fail "--clusters must be two numbers separated by a comma, not '$clusters'"
 [[ "$failovers" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--failovers must be a number, not '$failovers'"
 
-[[ "$parts," =~ ^((single|mass|observed|observing|growth),)+$ ]] ||
-  fail "--parts must be single, mass, observed, observing or growth, not '$parts'"
+[[ "$parts," =~ ^((single|mass|detected|monitoring|growth),)+$ ]] ||
+  fail "--parts must be single, mass, detected, monitoring or growth, not '$parts'"
 [ -z "$former" ] || git -C "$root" cat-file -e "$former^{commit}" 2>/dev/null || fail "--former must be a commit, not '$former'"
 
 # shellcheck source=build-runner.sh
@@ -59,22 +59,45 @@ java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
 cd "$here" || exit
 
-# Measures the distribution $1, with the class archives that an installation has.
+# Measures the distribution, with the class archives that an installation has.
 measure() {
-  "$1/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $1"
-  "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Dheliograph.home=$1" -cp "$here/target/test-classes:$(cat "$classpath_file")" \
-    io.heliograph.it.bench.Bench "${clusters%,*}" "${clusters#*,}" "$failovers" "$parts"
+  "$distribution/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $distribution"
+  "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Dheliograph.home=$distribution" \
+    -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.bench.Bench "${clusters%,*}" "${clusters#*,}" "$failovers" "$parts"
+}
+
+# Prints the table $1, with the columns of the table $2 appended to the row of the same title. A title that starts with "…" belongs to
+# the row above it. Rows that only $2 has come last.
+join_tables() {
+  awk -F '|' '
+    FNR == 1 { split("", count) }
+    $2 !~ /^ …/ { parent = $2 }
+    { key = parent "|" $2; key = key "|" (++count[key]); columns = $3 "|" $4 "|" $5 "|" }
+    NR == FNR { former[key] = columns; title[key] = $2; order[++rows] = key; next }
+    { print $0 (key in former ? former[key] : " | | |"); delete former[key] }
+    END { for (i = 1; i <= rows; i++) if (order[i] in former) print "|" title[order[i]] "| | | |" former[order[i]] }' "$2" "$1"
 }
 
 if [ -z "$former" ]; then
-  measure "$distribution"
+  measure
   exit
 fi
 
+# The API and the configuration differ between commits, so the former commit runs its own benchmark.
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 git -C "$root" archive "$former" | tar -x -C "$work"
-root="$work" maven -Dmaven.test.skip=true -pl daemon -am package
-measure "$distribution" >"$work/now.md" || exit
-measure "$work/daemon/target/heliograph" >"$work/former.md" || exit
-sed '1s/Heliograph/former build/' "$work/former.md" | cut -d '|' -f 3- | paste -d '\0' "$work/now.md" -
+ln -s "$here/.servers" "$work/integration-tests/.servers"
+former_bench="$work/integration-tests/bench.sh"
+[ -x "$former_bench" ] || fail "commit $former has no integration-tests/bench.sh"
+measure >"$work/now.md" || exit
+
+# Two parts and two rows have been renamed since f2c92739.
+if grep -q observing "$former_bench" && ! grep -q detected "$former_bench"; then
+  parts="${parts//detected/observed}"
+  parts="${parts//monitoring/observing}"
+fi
+"$former_bench" --clusters "$clusters" --failovers "$failovers" --parts "$parts" |
+  sed '1s/Heliograph/former build/; s/heliograph failover\(. without TLS\)/heliograph publish\1/; s/leader that observes/leader that monitors/' \
+    >"$work/former.md" || exit
+join_tables "$work/now.md" "$work/former.md"

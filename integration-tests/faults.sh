@@ -9,8 +9,8 @@
 #   --nodes N      3 (the default) or 5
 #   --faults LIST  only these faults, separated by commas: kill, kill-leader, terminate, pause, pause-leader, cut,
 #                  cut-one-way, split, isolate-leader, cut-clients, lose-majority, kill-all, restart-storm, snapshot, transfer, wipe,
-#                  members, pause-store, ring, slow-disk, full-disk, clock, old-copy, bootstrap, restore. Without a C compiler,
-#                  disks and clocks work
+#                  members, pause-store, ring, slow-disk, full-disk, clock, old-copy, bootstrap, restore. Disk and clock faults
+#                  need a C compiler
 #   --loopback     do not use network namespaces; links are then only cut in both directions. This is the default without
 #                  root, ip or nft
 #   --keep         keep history, nemesis log, daemon logs and data after a successful run, too

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Applications write through the proxies of three data centres, while databases fail over and everything else fails.
 #
-#   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --moves [--async] | --common]
+#   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --reparent [--async] | --common]
 #                                [--picture FILE] [--no-build]
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
 #   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes about two minutes
 #   --semi-sync  MariaDB acknowledges a row when a replica has received it
-#   --no-fence   the node of an isolated data centre leaves its entry as it is
-#   --hook       the promotion script calls Heliograph, which otherwise finds out by itself
-#   --moves      Heliograph moves the masters and replaces dead ones, without the promotion script; implies --semi-sync
-#   --async      with --moves: no semi-synchronous replication; a failover may lose the last five seconds before a master died
+#   --no-fence   the node of an isolated data centre does not blank its keys
+#   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
+#   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
+#   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --no-build   use the existing distribution and test classes
@@ -18,7 +18,7 @@
 # The last line reads "acknowledged=… missing=… held=… wrong-rows=0 wrong-masters=0 scenarios=…".
 #
 #   missing     acknowledged rows that the old master had not replicated at a failover
-#   held        rows that were sent in time, and carried out late because the server hung or was cut off
+#   held        rows that were sent in time, but executed late because the server hung or was cut off
 #   wrong-rows  other rows that a server accepted more than half a second after the application's data centre had named another master,
 #               or none
 #
@@ -36,7 +36,7 @@ minutes=2
 semi_sync=no
 async=no
 fence=yes
-practice=observed
+practice=detected
 build=yes
 options=()
 
@@ -54,7 +54,7 @@ while [ $# -gt 0 ]; do
     --semi-sync) semi_sync=yes ;;
     --no-fence) fence=no ;;
     --hook) practice=hook ;;
-    --moves) practice=moves ;;
+    --reparent) practice=reparent ;;
     --async) async=yes ;;
     --common) practice=common ;;
     --no-build) build=no ;;
@@ -66,8 +66,8 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ "$practice$async" != movesno ] || semi_sync=yes
-[ "$async" = no ] || [ "$practice$semi_sync" = movesno ] || fail "--async needs --moves, and excludes --semi-sync"
+[ "$practice$async" != reparentno ] || semi_sync=yes
+[ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"

@@ -4,7 +4,7 @@
 #   integration-tests/with-docker.sh COMMAND...
 #
 # To start one, this needs root, and a machine without systemd, such as a container: there it installs Debian's packages. The
-# engine does not change the firewall, and its containers reach this machine only. If no engine can be had, the command runs
+# engine does not change the firewall, and its containers reach this machine only. If no engine is available, the command runs
 # without one.
 set -euo pipefail
 

@@ -72,7 +72,7 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper-jute</artifactId>
     </dependency>
-    <!-- ZooKeeper's client over TLS asks whether there is epoll, and needs the classes that say no -->
+    <!-- With TLS, the ZooKeeper client tests for epoll, which needs these classes even if epoll is unavailable -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-classes-epoll</artifactId>

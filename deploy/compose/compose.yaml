@@ -5,9 +5,9 @@
 #
 # In another terminal:
 #
-#   docker compose exec dc1 heliograph cluster set orders db1:3306
+#   docker compose exec dc1 heliograph cluster add orders db1:3306
 #   nc 127.0.0.1 3306        # prints db1
-#   docker compose exec dc1 heliograph failover orders db2:3306
+#   docker compose exec dc1 heliograph publish orders db2:3306
 #   nc 127.0.0.1 3306        # prints db2
 #
 # Not for production: no TLS, no authentication, and one disk.
@@ -17,7 +17,7 @@ x-node: &node
   depends_on:
     bootstrap: { condition: service_completed_successfully }
 
-# A server that tells its name to everybody who connects, in place of a database
+# Stands in for a database: sends its host name to each client
 x-database: &database
   image: ${HELIOGRAPH_IMAGE:-heliograph:latest}
   entrypoint: ["/bin/busybox", "nc", "-ll", "-p", "3306", "-e", "/bin/busybox", "hostname"]

@@ -1,5 +1,5 @@
 # Configuration of all three nodes. HELIOGRAPH_NODE_ID tells which one it is.
-cluster: compose
+group: compose
 node: { id: dc1, data-dir: /var/lib/heliograph }
 raft:
   listen: 0.0.0.0:10008

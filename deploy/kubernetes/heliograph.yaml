@@ -1,4 +1,4 @@
-# A group of three nodes in one Kubernetes cluster. Experimental: no cluster has run it yet. See docs/kubernetes.md.
+# A group of three nodes in one Kubernetes cluster. Experimental: no cluster has run it yet. See docs/how-to/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/metrics.md describes the metrics. Use a separate job for each Raft group: the rules tell
+# Alert rules for Prometheus. docs/reference/metrics.md describes the metrics. Use a separate job for each Raft group: the rules tell
 # groups apart by job.
 groups:
   - name: heliograph
@@ -67,7 +67,7 @@ groups:
           summary: "Store {{ $labels.store }} of {{ $labels.instance }} has a problem"
           description: "heliograph status shows it. If a Consul service cannot be written, proxies that follow it stay with the old master."
       - alert: HeliographMasterDead
-        # only the leader knows the conditions: without one, the last known condition is not over
+        # while the group has no leader, keep firing for the last known condition
         expr: |
           max by (job, cluster, condition) (heliograph_topology_condition{severity="critical"}) == 1
           or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="critical"}[1h])) == 1
@@ -76,9 +76,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Applications cannot write safely to cluster {{ $labels.cluster }}: {{ $labels.condition }}"
-          description: "heliograph cluster show {{ $labels.cluster }} says what the nodes see, and what to do."
+          description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
       - alert: HeliographTopology
-        # only the leader knows the conditions: without one, the last known condition is not over
+        # while the group has no leader, keep firing for the last known condition
         expr: |
           max by (job, cluster, condition) (heliograph_topology_condition{severity="warning"}) == 1
           or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="warning"}[1h])) == 1
@@ -87,8 +87,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Cluster {{ $labels.cluster }}: {{ $labels.condition }}"
-          description: "heliograph cluster show {{ $labels.cluster }} says what the nodes see, and what to do."
-      - alert: HeliographLeaderUnsteady
+          description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
+      - alert: HeliographLeaderFlapping
         expr: increase(heliograph_leader_changes_total[15m]) > 5
         labels: { severity: warning }
         annotations:
@@ -101,7 +101,7 @@ groups:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in less than two weeks"
           description: "Then other nodes and clients reject it, and the node does not start with it. A renewed file is loaded without a restart."
       - alert: HeliographNodeWarning
-        # the alert above tells when the node's own certificate expires soon
+        # HeliographCertificateExpires already covers the node's own certificate
         expr: |
           heliograph_node_warning{condition!="certificate-expires"} == 1
           or heliograph_node_warning == 1
@@ -115,8 +115,8 @@ groups:
         expr: increase(heliograph_notifications_total{result="rejected"}[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "A receiver of notifications rejected {{ $value }}"
-          description: "They are not sent again. The log of {{ $labels.instance }} has the answer; heliograph notify --test sends one."
+          summary: "A receiver rejected {{ $value }} notifications"
+          description: "They are not sent again. The log of {{ $labels.instance }} has the response; heliograph notify --test sends a test."
       - alert: HeliographLoginRejected
         expr: increase(heliograph_rejected_logins_total[15m]) > 0
         labels: { severity: warning }

@@ -53,7 +53,7 @@ tests:
           - { value: 1, labels: '{alertname="HeliographFenced", severity="critical", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographRefused", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographStoreProblem", severity="warning", instance="dc2"}' }
-          - { value: 1, labels: '{alertname="HeliographLeaderUnsteady", severity="warning", instance="dc1"}' }
+          - { value: 1, labels: '{alertname="HeliographLeaderFlapping", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographCertificateExpires", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographNotificationRejected", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographLoginRejected", severity="warning", instance="dc1"}' }
@@ -76,8 +76,8 @@ tests:
     interval: 15s
     input_series:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="master-gone",severity="critical"}', values: '0x3 1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc2",cluster="orders",condition="master-gone",severity="critical"}', values: '0x3 1x80' }
+      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
+      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc2",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="no-replica",severity="warning"}', values: '0x3 1x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="carts",condition="known",severity="ok"}', values: '1x80' }
     alert_rule_test:
@@ -86,10 +86,10 @@ tests:
       - eval_time: 75s
         alertname: HeliographMasterDead
         exp_alerts:
-          - exp_labels: { severity: critical, job: heliograph, cluster: orders, condition: master-gone }
+          - exp_labels: { severity: critical, job: heliograph, cluster: orders, condition: dead-master }
             exp_annotations:
-              summary: "Applications cannot write safely to cluster orders: master-gone"
-              description: "heliograph cluster show orders says what the nodes see, and what to do."
+              summary: "Applications cannot write safely to cluster orders: dead-master"
+              description: "heliograph cluster show orders shows the probe results and the next step."
     promql_expr_test:
       - expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})'
         eval_time: 10m
@@ -97,12 +97,12 @@ tests:
           - { value: 1, labels: '{alertname="HeliographMasterDead", cluster="orders"}' }
           - { value: 1, labels: '{alertname="HeliographTopology", cluster="users"}' }
 
-  - name: the death of a master is not over because the leader is gone, but with the next leader that sees it alive
+  - name: a condition keeps firing without a leader, and resolves when the next leader no longer reports it
     interval: 15s
     input_series:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x11 0x80' }
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc2"}', values: '0x31 1x60' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="master-gone",severity="critical"}', values: '1x11 _x80' }
+      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '1x11 _x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="no-replica",severity="warning"}', values: '1x11 _x80' }
     promql_expr_test:
       - expr: 'count by (cluster) (ALERTS{alertstate="firing",cluster!=""})'

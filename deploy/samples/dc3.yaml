@@ -1,5 +1,5 @@
 # Configuration of node dc3, for /etc/heliograph/heliograph.yaml. File names are relative to this file.
-cluster: "orders"
+group: "orders"
 node: { id: dc3, data-dir: "/var/lib/heliograph" }
 
 raft:

@@ -26,7 +26,7 @@ final class ManPages {
     public static void main(String[] arguments) throws IOException {
         File sources = new File(arguments[1]);
         PrintWriter out = new PrintWriter(System.out);
-        Console console = new Console(out, out, new CliEnvironment(Map.of(), false, false));
+        Console console = new Console(out, out, new CliEnvironment(Map.of(), false, false, false));
         CommandLine root = Main.commandLine(console, CommandRegistry.NAMES);
         if (ManPageGenerator.generateManPage(sources, null, new boolean[0], true, root.getCommandSpec()) != 0) {
             throw new IOException("cannot write AsciiDoc to " + sources);

@@ -6,7 +6,7 @@
   </appender>
   <!-- without a container engine the tests say what they skip -->
   <logger name="org.testcontainers" level="OFF"/>
-  <!-- tests break servers on purpose, and client libraries lament at length -->
+  <!-- tests break servers on purpose, and client libraries log each failure -->
   <root level="ERROR">
     <appender-ref ref="console"/>
   </root>

@@ -4,7 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
@@ -20,13 +20,12 @@ import io.heliograph.daemon.http.server.AuditLog;
 import io.heliograph.daemon.http.v1.StatusApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.log.Logging;
+import io.heliograph.daemon.masters.AddressRefresher;
 import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FormatUpgrade;
-import io.heliograph.daemon.masters.NameFollower;
 import io.heliograph.daemon.masters.PeriodicTask;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.moves.MoveExecutor;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.daemon.node.DataDirectory;
 import io.heliograph.daemon.node.FileReload;
@@ -41,6 +40,7 @@ import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.daemon.notify.Notifier;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Receivers;
+import io.heliograph.daemon.reparent.ReparentExecutor;
 import io.heliograph.daemon.stores.StoreManager;
 import io.heliograph.daemon.topology.NamedServers;
 import io.heliograph.daemon.topology.Topology;
@@ -85,7 +85,7 @@ import org.slf4j.LoggerFactory;
 /** One node: starts its parts in order, connects them, and stops them in reverse order. */
 public final class Daemon implements AutoCloseable {
 
-    private static final long ENOUGH_FILES = 8_192;
+    private static final long MIN_OPEN_FILES = 8_192;
     private static final Logger LOG = LoggerFactory.getLogger(Daemon.class);
     private static final Duration EPOCH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
@@ -127,7 +127,7 @@ public final class Daemon implements AutoCloseable {
         }
     }
 
-    /** Opens the parts in the order in which they need each other, then lets them work. */
+    /** Opens the components in dependency order, then starts their background work. */
     private static Daemon start(Configuration configuration, Path file, FileReload.FileLoader loader, OpenParts parts)
             throws StartupException, IOException, CorruptLogException, NotBootstrappedException {
         Logging logging = Logging.ofProcess();
@@ -137,7 +137,7 @@ public final class Daemon implements AutoCloseable {
         checkOpenFiles(configuration);
 
         DeferredStateListener listener = new DeferredStateListener();
-        StateMachine machine = new StateMachine(configuration.cluster(), listener);
+        StateMachine machine = new StateMachine(configuration.group(), listener);
         KnownTokens tokens = tokens(configuration, machine);
         Authenticator authenticator = configuration.http().auth() == null
                 ? Authenticator.open()
@@ -167,7 +167,7 @@ public final class Daemon implements AutoCloseable {
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
-        Map<Watch.Kind, DatabaseProbe> probes = probes(databases, logins);
+        Map<Monitoring.Kind, DatabaseProbe> probes = probes(databases, logins);
         Topology topology = parts.add(Topology.create(
                 log,
                 machine::state,
@@ -176,36 +176,36 @@ public final class Daemon implements AutoCloseable {
                 named,
                 databases.interval(),
                 databases.blankAfter(),
-                databases.failoverProgram() != null));
-        MoveExecutor moves = parts.add(new MoveExecutor(
+                configuration.hooks().preFailover() != null));
+        ReparentExecutor reparenting = parts.add(new ReparentExecutor(
                 log,
                 machine::state,
                 writes,
                 topology,
-                probes.get(Watch.Kind.MYSQL),
+                probes.get(Monitoring.Kind.MYSQL),
                 logins::replication,
-                databases.failoverProgram(),
+                configuration.hooks().preFailover(),
                 cluster -> undelivered(delivery, cluster),
                 InstantSource.system()));
-        watch(node, topology, metrics);
+        registerMetrics(node, topology, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply);
         sighup.attach(() -> reloadOnSignal(reload));
-        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, moves, tokens);
+        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, reparenting, tokens);
 
-        delivery.watchContact(() -> log.status().lastContact(), () -> log.barrier(EPOCH_TIMEOUT));
+        delivery.setQuorumCheck(() -> log.status().lastContact(), () -> log.barrier(EPOCH_TIMEOUT));
         delivery.start();
         machine.onChange(topology::wake);
-        machine.onChange(moves::wake);
+        machine.onChange(reparenting::wake);
         topology.start();
-        moves.start();
+        reparenting.start();
         startTasks(node, writes, parts);
-        notifyPeople(node, writes, topology, status, metrics, parts);
+        startNotifiers(node, writes, topology, status, metrics, parts);
         parts.add(new StartupCatchUp(log, delivery::open)).start();
         LOG.info(
-                "Node {} of cluster {} started: http {}, raft {}, data {}",
+                "Node {} of group {} started: http {}, raft {}, data {}",
                 configuration.node().id(),
-                configuration.cluster(),
+                configuration.group(),
                 configuration.http().listen(),
                 configuration.raft().listen(),
                 configuration.node().dataDir());
@@ -220,13 +220,13 @@ public final class Daemon implements AutoCloseable {
                 .toList();
     }
 
-    /** Each observed server needs a connection, besides those of clients. */
+    /** Each monitored server needs a file descriptor, in addition to those of the clients. */
     private static void checkOpenFiles(Configuration configuration) {
         if (!configuration.topology().logins().isEmpty()
                 && ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
-                && system.getMaxFileDescriptorCount() < ENOUGH_FILES) {
+                && system.getMaxFileDescriptorCount() < MIN_OPEN_FILES) {
             LOG.warn(
-                    "This process can open only {} files, and needs one for each database server that it observes: set"
+                    "This process can open only {} files, and needs one for each database server that it monitors: set"
                             + " LimitNOFILE=65536 in its systemd unit, or ulimit -n",
                     system.getMaxFileDescriptorCount());
         }
@@ -239,7 +239,7 @@ public final class Daemon implements AutoCloseable {
             Delivery delivery,
             OpenParts parts)
             throws IOException {
-        StoreManager stores = parts.add(new StoreManager(delivery, new Owner(configuration.cluster())));
+        StoreManager stores = parts.add(new StoreManager(delivery, new Owner(configuration.group())));
         stores.openInternal(directory.internalStore());
         stores.apply(configuration.stores());
         delivery.recordTimes(machine::state, configuration.kv().masterPrefix());
@@ -251,11 +251,11 @@ public final class Daemon implements AutoCloseable {
         StateMachine machine = node.machine();
         FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes, FormatLevel.SUPPORTED.highest());
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
-        NameFollower names = new NameFollower(log, machine::state, writes);
-        parts.add(PeriodicTask.start("name-follower", NameFollower.PAUSE, names::round));
+        AddressRefresher names = new AddressRefresher(log, machine::state, writes);
+        parts.add(PeriodicTask.start("name-follower", AddressRefresher.PAUSE, names::round));
     }
 
-    private static void notifyPeople(
+    private static void startNotifiers(
             LocalNode node,
             WriteService writes,
             Topology topology,
@@ -283,7 +283,7 @@ public final class Daemon implements AutoCloseable {
                 .forEach(notifier -> parts.add(PeriodicTask.start("notifier", Notifier.PAUSE, notifier::round)));
     }
 
-    /** Before all else: nothing is written to disk if a port is taken. */
+    /** Runs first, so that nothing is written to disk if a port is taken. */
     private static ApiServer openPorts(Configuration configuration, Authenticator authenticator, OpenParts parts)
             throws IOException {
         ApiServer server = parts.add(ApiServer.open(configuration.http(), authenticator));
@@ -295,21 +295,21 @@ public final class Daemon implements AutoCloseable {
             throws StartupException, IOException {
         DataDirectory directory = parts.add(DataDirectory.open(
                 configuration.node().dataDir(),
-                configuration.cluster(),
+                configuration.group(),
                 configuration.node().id()));
         // SQLite's driver unpacks its library at each start and leaves it behind if the process is killed
         System.setProperty("org.sqlite.tmpdir", directory.temporary().toString());
         return directory;
     }
 
-    private static Map<Watch.Kind, DatabaseProbe> probes(Configuration.Topology topology, DatabaseLogins logins) {
-        Map<Watch.Kind, DatabaseProbe> probes = new EnumMap<>(Watch.Kind.class);
-        for (Watch.Kind kind : topology.logins().keySet()) {
+    private static Map<Monitoring.Kind, DatabaseProbe> probes(Configuration.Topology topology, DatabaseLogins logins) {
+        Map<Monitoring.Kind, DatabaseProbe> probes = new EnumMap<>(Monitoring.Kind.class);
+        for (Monitoring.Kind kind : topology.logins().keySet()) {
             probes.put(
                     kind,
-                    kind == Watch.Kind.MYSQL
-                            ? DatabaseProbe.mysql(logins.observing(kind), logins.moving(), PROBE_TIMEOUT)
-                            : DatabaseProbe.postgresql(logins.observing(kind), PROBE_TIMEOUT));
+                    kind == Monitoring.Kind.MYSQL
+                            ? DatabaseProbe.mysql(logins.monitoring(kind), logins.admin(), PROBE_TIMEOUT)
+                            : DatabaseProbe.postgresql(logins.monitoring(kind), PROBE_TIMEOUT));
         }
         return probes;
     }
@@ -337,7 +337,7 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static Owner owner(Configuration configuration, ReplicatedState state) {
-        return new Owner(configuration.cluster(), state.epoch(), state.group());
+        return new Owner(configuration.group(), state.epoch(), state.group());
     }
 
     private static ReplicatedLog openLog(
@@ -363,11 +363,11 @@ public final class Daemon implements AutoCloseable {
                 FormatLevel.SUPPORTED);
     }
 
-    private static void watch(LocalNode node, Topology topology, Metrics metrics) {
+    private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {
         metrics.watchTopology(topology.monitor()::conditions);
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
-        metrics.watchFailovers(() -> node.machine().state().failovers().all());
+        metrics.watchHistory(() -> node.machine().state().history().all());
         metrics.watchWarnings(node.warnings());
         metrics.watchWaits(node.delivery()::waits);
         Configuration.HttpTls http = node.configuration().http().tls();
@@ -461,8 +461,8 @@ public final class Daemon implements AutoCloseable {
     }
 
     /**
-     * Passes changes of the state on to the delivery and the snapshot scheduler. The log applies entries while it opens,
-     * before there is a snapshot scheduler: the newest change of a master is passed on later.
+     * Forwards state changes to the delivery and the snapshot scheduler. The log applies entries while it opens, before the scheduler
+     * exists, so that the newest master change is replayed in {@link #listen}.
      */
     private static final class DeferredStateListener implements StateListener {
 

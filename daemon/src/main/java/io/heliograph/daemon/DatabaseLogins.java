@@ -1,12 +1,12 @@
 package io.heliograph.daemon;
 
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.ClusterLogins;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.daemon.config.Configuration.UserLogin;
-import io.heliograph.daemon.moves.MoveExecutor;
 import io.heliograph.daemon.node.StartupException;
+import io.heliograph.daemon.reparent.ReparentExecutor;
 import io.heliograph.daemon.topology.NamedServers;
 import io.heliograph.db.DatabaseLogin;
 import io.heliograph.db.Logins;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How this node logs in to database servers, by type and cluster. New connections use changed files. */
+/** This node's credentials for database servers, by type and cluster. New connections pick up changed password and certificate files. */
 final class DatabaseLogins {
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseLogins.class);
@@ -68,7 +68,7 @@ final class DatabaseLogins {
 
     private final Configuration.Topology settings;
     private final NamedServers named;
-    private final Map<Watch.Kind, Tls> tls = new EnumMap<>(Watch.Kind.class);
+    private final Map<Monitoring.Kind, Tls> tls = new EnumMap<>(Monitoring.Kind.class);
     private final Map<Path, SecretFile> passwords = new HashMap<>();
 
     /**
@@ -78,14 +78,14 @@ final class DatabaseLogins {
         this.settings = settings;
         this.named = named;
         try {
-            for (Map.Entry<Watch.Kind, DatabaseLoginFiles> each :
+            for (Map.Entry<Monitoring.Kind, DatabaseLoginFiles> each :
                     settings.logins().entrySet()) {
                 tls.put(each.getKey(), new Tls(each.getValue()));
                 open(each.getValue().passwordFile());
             }
             Stream<@Nullable UserLogin> ofClusters = settings.clusters().values().stream()
-                    .flatMap(each -> Stream.of(each.mysql(), each.postgresql(), each.moves(), each.replication()));
-            for (UserLogin each : Stream.concat(Stream.of(settings.moves(), settings.replication()), ofClusters)
+                    .flatMap(each -> Stream.of(each.mysql(), each.postgresql(), each.admin(), each.replication()));
+            for (UserLogin each : Stream.concat(Stream.of(settings.admin(), settings.replication()), ofClusters)
                     .filter(Objects::nonNull)
                     .toList()) {
                 open(each.passwordFile());
@@ -105,7 +105,7 @@ final class DatabaseLogins {
         return Objects.requireNonNull(passwords.get(login.passwordFile())).get();
     }
 
-    /** The first of these users that is configured for a cluster, or else for all. */
+    /** The first of these users that is configured for the cluster; null if none is. */
     private @Nullable UserLogin user(String alias, List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster) {
         ClusterLogins own = settings.clusters().get(alias);
         return own == null
@@ -116,31 +116,31 @@ final class DatabaseLogins {
                         .orElse(null);
     }
 
-    /** For observing. */
-    Logins observing(Watch.Kind kind) {
-        DatabaseLoginFiles usual = Objects.requireNonNull(settings.logins().get(kind));
+    /** The logins for probes. */
+    Logins monitoring(Monitoring.Kind kind) {
+        DatabaseLoginFiles fallback = Objects.requireNonNull(settings.logins().get(kind));
         return logins(
                 kind,
-                List.of(kind == Watch.Kind.MYSQL ? ClusterLogins::mysql : ClusterLogins::postgresql),
-                new UserLogin(usual.user(), usual.passwordFile()));
+                List.of(kind == Monitoring.Kind.MYSQL ? ClusterLogins::mysql : ClusterLogins::postgresql),
+                new UserLogin(fallback.user(), fallback.passwordFile()));
     }
 
-    /** For moves of MySQL and MariaDB masters. */
-    Logins moving() {
-        DatabaseLoginFiles usual = Objects.requireNonNull(settings.mysql());
-        UserLogin moves = settings.moves();
+    /** The logins for switchover and failover: {@code topology.admin}, or else the monitoring user. */
+    Logins admin() {
+        DatabaseLoginFiles fallback = Objects.requireNonNull(settings.mysql());
+        UserLogin admin = settings.admin();
         return logins(
-                Watch.Kind.MYSQL,
-                moves == null ? List.of(ClusterLogins::moves, ClusterLogins::mysql) : List.of(ClusterLogins::moves),
-                moves == null ? new UserLogin(usual.user(), usual.passwordFile()) : moves);
+                Monitoring.Kind.MYSQL,
+                admin == null ? List.of(ClusterLogins::admin, ClusterLogins::mysql) : List.of(ClusterLogins::admin),
+                admin == null ? new UserLogin(fallback.user(), fallback.passwordFile()) : admin);
     }
 
     private Logins logins(
-            Watch.Kind kind, List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster, UserLogin usual) {
+            Monitoring.Kind kind, List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster, UserLogin fallback) {
         boolean trustsKeys = Objects.requireNonNull(settings.logins().get(kind)).trustServerKeys();
         return server -> named.clusterOf(kind, server)
                 .map(alias -> {
-                    UserLogin login = Objects.requireNonNullElse(user(alias, ofCluster), usual);
+                    UserLogin login = Objects.requireNonNullElse(user(alias, ofCluster), fallback);
                     return new DatabaseLogin(
                             login.user(),
                             password(login),
@@ -150,10 +150,10 @@ final class DatabaseLogins {
                 .orElse(null);
     }
 
-    /** How the former master of a cluster logs in to the new one; null for none. */
-    MoveExecutor.@Nullable Login replication(String alias) {
+    /** The credentials that a cluster's replicas use at a new master; null if none are configured. */
+    ReparentExecutor.@Nullable Login replication(String alias) {
         UserLogin own = user(alias, List.of(ClusterLogins::replication));
         UserLogin login = own == null ? settings.replication() : own;
-        return login == null ? null : new MoveExecutor.Login(login.user(), password(login));
+        return login == null ? null : new ReparentExecutor.Login(login.user(), password(login));
     }
 }

@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Enforces the dependencies between packages that {@code docs/architecture.md} documents, in all modules. */
+/** Enforces the dependencies between packages that {@code docs/design/architecture.md} documents, in all modules. */
 class ArchitectureTest {
 
     private static final String ROOT = "io.heliograph.";
@@ -98,7 +98,7 @@ class ArchitectureTest {
 
     private static Map<String, Set<String>> documented() throws IOException {
         Map<String, Set<String>> documented = new TreeMap<>();
-        ROW.matcher(Files.readString(Path.of("..", "docs", "architecture.md")))
+        ROW.matcher(Files.readString(Path.of("..", "docs", "design", "architecture.md")))
                 .results()
                 .forEach(row -> documented.put(ROOT + row.group(1), names(row.group(2))));
         assertThat(documented).containsKey(DAEMON);
@@ -108,7 +108,7 @@ class ArchitectureTest {
 
     @Test
     void when_the_architecture_page_links_to_a_file_then_it_exists() throws IOException {
-        Path docs = Path.of("..", "docs");
+        Path docs = Path.of("..", "docs", "design");
         assertThat(LINK.matcher(Files.readString(docs.resolve("architecture.md")))
                         .results())
                 .hasSizeGreaterThan(20)
@@ -207,7 +207,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void when_delivery_is_read_then_it_has_no_http_and_no_json() {
+    void when_the_delivery_package_is_checked_then_it_uses_no_http_and_no_json() {
         hold(in(DAEMON + ".delivery..")
                 .should()
                 .dependOnClassesThat()

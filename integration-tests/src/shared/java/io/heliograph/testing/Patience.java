@@ -32,7 +32,7 @@ public final class Patience {
         if (fixed != null) {
             return Double.parseDouble(fixed);
         }
-        // negative if the system does not tell
+        // negative if the system does not report it
         double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
         return Math.max(1, Math.min(MAX_SLOWDOWN, load / Runtime.getRuntime().availableProcessors() / OWN_LOAD));
     }

@@ -4,10 +4,10 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to log in to the database servers of one type.
+ * Credentials and TLS settings for a database connection.
  *
- * @param tls for servers that must have a certificate for their host name; null for connections without TLS
- * @param trustsKeys whether MySQL servers may get the password encrypted with a key that they send, if there is no TLS
+ * @param tls verifies the server's certificate and host name; null for connections without TLS
+ * @param trustsKeys whether, without TLS, the password may be encrypted with an unverified RSA key that a MySQL server sends
  */
 public record DatabaseLogin(String user, String password, @Nullable SSLContext tls, boolean trustsKeys) {
     /** Omits the password. */

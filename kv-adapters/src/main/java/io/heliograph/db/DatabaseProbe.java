@@ -1,7 +1,7 @@
 package io.heliograph.db;
 
-import io.heliograph.db.Server.Source;
-import io.heliograph.db.Server.Waiting.Cause;
+import io.heliograph.db.ServerStatus.BlockedWrites.Cause;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.net.HostPort;
 import io.heliograph.net.NameLookup;
 import io.netty.bootstrap.Bootstrap;
@@ -34,24 +34,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a connection to each server. One that hangs delays no other one.
+ * Probes servers over one persistent connection each. A server that hangs does not delay the others.
  *
- * <p>Threads: one serves all connections, and some look up host names. Those that servers use for each other have threads of their own.
+ * <p>Threads: one event loop serves all connections. DNS lookups have their own threads, with a separate pool for host names that the
+ * servers report.
  */
 public final class DatabaseProbe implements RoleProbe {
 
-    /** For a host that had an address before. */
-    private static final Duration LOOKUP = Duration.ofMillis(200);
-    /** A slow name server is no reason to ask again. */
-    private static final Duration LONGEST_LOOKUP = Duration.ofSeconds(30);
+    /** After this time without a DNS response, a host's last known address is used. */
+    private static final Duration STALE_ADDRESS_TIMEOUT = Duration.ofMillis(200);
+    /** Long, so that a slow DNS server does not cause repeated lookups. */
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration SAME_ADDRESS = Duration.ofSeconds(10);
-    /** A distance rises by this part with each slower connection: a line can have become longer. */
-    private static final int SLOWER = 16;
+    private static final Duration ADDRESS_TTL = Duration.ofSeconds(10);
+    private static final Duration STALL_THRESHOLD = Duration.ofMillis(200);
 
-    private static final Duration LATE = Duration.ofMillis(200);
-
-    /** MariaDB reads the first comment, and MySQL the second one. A time of the server's clock tells one run from another. */
+    /** MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which reveals restarts. */
     private static final String MYSQL_ROLE =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
@@ -78,7 +76,7 @@ public final class DatabaseProbe implements RoleProbe {
                   where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
                       'replica_net_timeout') or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings */""";
 
-    /** What a member of MySQL Group Replication says while a majority of the group is online, or when it has left. */
+    /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
     private static final String MYSQL_GROUP =
             """
             select member_id, member_host, member_port, member_state, @@global.server_uuid as uuid
@@ -86,7 +84,7 @@ public final class DatabaseProbe implements RoleProbe {
             where member_state = 'OFFLINE' or member_role = 'PRIMARY' and 2 * (select count(*) from performance_schema.replication_group_members
                 where member_state in ('ONLINE', 'RECOVERING')) > (select count(*) from performance_schema.replication_group_members)""";
 
-    /** Each may fail, because the user needs other rights for it. A connection, {@code client}, has the host of the replica only. */
+    /** Each query needs different privileges, and may fail. A {@code client} row has only the replica's host, not its port. */
     private static final List<String> MYSQL_REPLICAS = List.of(
             "show /*M! slave hosts */ /*!80022 replicas */",
             """
@@ -100,23 +98,23 @@ public final class DatabaseProbe implements RoleProbe {
     private static final List<String> POSTGRES_REPLICAS = List.of(
             "select coalesce(host(client_addr), 'localhost') as client from pg_stat_replication where state in ('streaming', 'catchup')");
 
-    /** Hosts of replicas on the machine of their source. */
+    /** Client addresses of a replica that runs on the same machine as its source. */
     private static final Set<String> LOCAL = Set.of("localhost", "127.0.0.1", "::1");
-    /** A server can name as many replicas as it likes. */
+    /** Limits what a hostile server can make this node store. */
     private static final int MAX_REPLICAS = 100;
-    /** The same for its sources. */
+
     private static final int MAX_SOURCES = 50;
-    /** Characters of all GTIDs that a server names. */
+    /** Maximum total length of the GTID sets in one response. */
     private static final int MAX_GTIDS = 1 << 14;
-    /** Characters of other texts, which are cut off. */
+    /** Other values are truncated to this length. */
     private static final int MAX_TEXT = 300;
 
     private static final int MAX_SETTINGS = 3_000;
 
     private static final Set<String> GTIDS = Set.of("position", "history", "Gtid_IO_Pos", "Retrieved_Gtid_Set");
 
-    private static final Set<String> MISSING_GRANTS = Set.of("1227", "1142");
-    /** Version that knows all statements of a move. */
+    private static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", "1142");
+    /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
     private static final String OLDEST_MARIADB = "10.10";
 
     private static final List<String> FILTERS = Stream.of(
@@ -139,10 +137,10 @@ public final class DatabaseProbe implements RoleProbe {
             from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""";
 
     /**
-     * Clients that wait for their write to end. The user needs the right {@code process} to see them. One on a full disk has the state
-     * {@code Waiting for someone to free space}.
+     * Finds clients whose writes hang; needs the {@code PROCESS} privilege. On a full disk, the state is {@code Waiting for someone to free
+     * space}.
      */
-    private static final String MYSQL_WAITING =
+    private static final String MYSQL_BLOCKED_WRITES =
             """
             select lower(state) as state, count(*) as clients, max(time) as seconds from information_schema.processlist
             where command in ('Query', 'Execute') and time >= 3 and user <> 'system user'
@@ -150,17 +148,17 @@ public final class DatabaseProbe implements RoleProbe {
                    or state in ('Waiting for backup lock', 'Waiting for global read lock'))
             group by state""";
 
-    /** A connection that only tries out whether a server could follow another one. It receives nothing. */
-    public static final String REHEARSAL = "heliograph";
+    /** Name of the temporary replication channel that tests whether a server can connect to another one. It applies nothing. */
+    public static final String TEST_CHANNEL = "heliograph";
 
-    /** A master that has written nothing for so long may be unable to. */
-    private static final Duration STILL = Duration.ofSeconds(5);
+    /** A master whose GTID set is unchanged for this long is checked for blocked writes. */
+    private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(5);
 
     private interface Protocol {
 
         SqlConnection connection(String host, int port, DatabaseLogin login, SocketChannel channel);
 
-        CompletableFuture<Server> ask(SqlConnection connection, Duration maxAge);
+        CompletableFuture<ServerStatus> probe(SqlConnection connection, Duration maxAge);
 
         /** Statements that list replicas. */
         List<String> replicas();
@@ -181,31 +179,29 @@ public final class DatabaseProbe implements RoleProbe {
 
     private final Protocol protocol;
     private final Logins logins;
-    private final Logins moving;
+    private final Logins adminLogins;
     private final Duration timeout;
     private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("database-probe", true));
     private final NameLookup lookups = new NameLookup(InetAddress::getAllByName);
     private final NameLookup aliasLookups = new NameLookup(InetAddress::getAllByName);
     private final Map<String, Opened> connections = new ConcurrentHashMap<>();
-    /** Servers that have closed the connection since they were asked last. */
-    private final Set<String> lost = ConcurrentHashMap.newKeySet();
+    /** Servers that have closed the connection since the last probe. */
+    private final Set<String> disconnected = ConcurrentHashMap.newKeySet();
 
     /**
-     * A master that writes nothing.
+     * A master whose GTID set has not changed since {@code nanos}.
      *
-     * @param lookedNanos when its clients were looked at
+     * @param checkedNanos when its process list was last checked
      */
-    private record Still(History position, long nanos, long lookedNanos, Server.@Nullable Waiting waiting) {}
+    private record Idle(
+            GtidSet position, long nanos, long checkedNanos, ServerStatus.@Nullable BlockedWrites blockedWrites) {}
 
-    private final Map<String, Still> still = new ConcurrentHashMap<>();
+    private final Map<String, Idle> idle = new ConcurrentHashMap<>();
 
-    /** How long connections take, in microseconds. */
-    private final Map<String, Long> distances = new ConcurrentHashMap<>();
-
-    /** Of the hosts that this node connects to. */
+    /** Last known address of each host that this node connects to. */
     private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
 
-    /** Names that others use for a server. There is one lookup at a time, so that a hostile server delays only those of its own cluster. */
+    /** Resolves the host names that replicas use for one server, one at a time, so that a hostile server delays only its own cluster. */
     private final class Aliases {
         private record Alias(@Nullable InetAddress address, long nanos) {}
 
@@ -215,13 +211,13 @@ public final class DatabaseProbe implements RoleProbe {
                 return size() > MAX_SOURCES;
             }
         };
-        private boolean isLooking;
+        private boolean isResolving;
 
         synchronized @Nullable InetAddress get(String name) {
             Alias alias = known.get(name);
-            if (!isLooking && (alias == null || System.nanoTime() - alias.nanos() > SAME_ADDRESS.toNanos())) {
-                isLooking = true;
-                aliasLookups.resolve(name, LONGEST_LOOKUP).whenComplete((found, failure) -> put(name, found));
+            if (!isResolving && (alias == null || System.nanoTime() - alias.nanos() > ADDRESS_TTL.toNanos())) {
+                isResolving = true;
+                aliasLookups.resolve(name, LOOKUP_TIMEOUT).whenComplete((found, failure) -> put(name, found));
             }
             return alias == null ? null : alias.address();
         }
@@ -230,25 +226,25 @@ public final class DatabaseProbe implements RoleProbe {
             Alias last = known.get(name);
             InetAddress address = found != null ? found.get(0) : last == null ? null : last.address();
             known.put(name, new Alias(address, System.nanoTime()));
-            isLooking = false;
+            isResolving = false;
         }
     }
 
     private final Map<HostPort, Aliases> aliases = new ConcurrentHashMap<>();
 
-    private DatabaseProbe(Protocol protocol, Logins logins, Logins moving, Duration timeout) {
+    private DatabaseProbe(Protocol protocol, Logins logins, Logins adminLogins, Duration timeout) {
         this.protocol = protocol;
         this.logins = logins;
-        this.moving = moving;
+        this.adminLogins = adminLogins;
         this.timeout = timeout;
     }
 
     /**
      * For MySQL 8.0.22 and newer, and MariaDB 10.5 and newer.
      *
-     * @param moving for {@link #open}
+     * @param adminLogins credentials for {@link #openSession}
      */
-    public static DatabaseProbe mysql(Logins logins, Logins moving, Duration timeout) {
+    public static DatabaseProbe mysql(Logins logins, Logins adminLogins, Duration timeout) {
         return new DatabaseProbe(
                 new Protocol() {
                     @Override
@@ -259,8 +255,8 @@ public final class DatabaseProbe implements RoleProbe {
                     }
 
                     @Override
-                    public CompletableFuture<Server> ask(SqlConnection connection, Duration maxAge) {
-                        return askMySql(connection, maxAge);
+                    public CompletableFuture<ServerStatus> probe(SqlConnection connection, Duration maxAge) {
+                        return probeMySql(connection, maxAge);
                     }
 
                     @Override
@@ -269,7 +265,7 @@ public final class DatabaseProbe implements RoleProbe {
                     }
                 },
                 logins,
-                moving,
+                adminLogins,
                 timeout);
     }
 
@@ -285,7 +281,7 @@ public final class DatabaseProbe implements RoleProbe {
                     }
 
                     @Override
-                    public CompletableFuture<Server> ask(SqlConnection connection, Duration maxAge) {
+                    public CompletableFuture<ServerStatus> probe(SqlConnection connection, Duration maxAge) {
                         return select(connection, POSTGRES_ROLE).thenApply(rows -> postgresServer(rows.get(0)));
                     }
 
@@ -300,9 +296,9 @@ public final class DatabaseProbe implements RoleProbe {
     }
 
     @Override
-    public CompletableFuture<Server> ask(String host, int port, Duration maxAge) {
+    public CompletableFuture<ServerStatus> probe(String host, int port, Duration maxAge) {
         String key = host + " " + port;
-        lost.remove(key);
+        disconnected.remove(key);
         Opened opened = connections.compute(key, (unused, known) -> {
             if (known != null && known.isUsable(maxAge)) {
                 return known;
@@ -310,35 +306,32 @@ public final class DatabaseProbe implements RoleProbe {
             if (known != null) {
                 known.close();
             }
-            return open(host, port, key);
+            return connectPersistent(host, port, key);
         });
-        long asked = System.nanoTime();
-        return ask(opened, maxAge, server -> addWaiting(key, opened, server)).whenComplete((role, failure) -> {
-            if (failure == null) {
-                // an answer takes a round trip, too, and there are more of them than connections
-                distances.computeIfPresent(key, (unused, known) -> Math.min(known, microsSince(asked)));
-            } else {
-                connections.remove(key, opened);
-                opened.close();
-            }
-        });
+        return probe(opened, maxAge, server -> addBlockedWrites(key, opened, server))
+                .whenComplete((role, failure) -> {
+                    if (failure != null) {
+                        connections.remove(key, opened);
+                        opened.close();
+                    }
+                });
     }
 
     @Override
-    public boolean hasLost(String host, int port) {
-        return !lost.isEmpty() && lost.contains(host + " " + port);
+    public boolean wasDisconnected(String host, int port) {
+        return !disconnected.isEmpty() && disconnected.contains(host + " " + port);
     }
 
-    private Opened open(String host, int port, String key) {
+    private Opened connectPersistent(String host, int port, String key) {
         Opened opened = new Opened(connect(host, port, logins), System.nanoTime());
-        opened.connection().thenCompose(connection -> connection.lost).thenRun(() -> lost.add(key));
+        opened.connection().thenCompose(connection -> connection.lost).thenRun(() -> disconnected.add(key));
         return opened;
     }
 
     @Override
-    public CompletableFuture<Server> askOnce(String host, int port) {
+    public CompletableFuture<ServerStatus> probeOnce(String host, int port) {
         Opened opened = new Opened(connect(host, port, logins), System.nanoTime());
-        return ask(opened, Duration.ZERO, CompletableFuture::completedFuture)
+        return probe(opened, Duration.ZERO, CompletableFuture::completedFuture)
                 .whenComplete((role, failure) -> opened.close());
     }
 
@@ -362,7 +355,7 @@ public final class DatabaseProbe implements RoleProbe {
 
     /**
      * @param host of their source
-     * @param port of their source: most replicas have the same one
+     * @param port of their source, which most replicas also listen on
      */
     private static Replicas replicas(List<Map<String, String>> rows, String host, int port) {
         List<String> clients = values(rows, "client").toList();
@@ -386,73 +379,73 @@ public final class DatabaseProbe implements RoleProbe {
         return rows.stream().flatMap(row -> Stream.ofNullable(row.get(column)));
     }
 
-    /** Opens a connection of its own for the statements of a move, to a MySQL or MariaDB server. */
-    public CompletableFuture<ServerSession> open(String host, int port) {
-        return connect(host, port, moving)
+    /** Opens a separate connection to a MySQL or MariaDB server, with the admin login. Fails like {@link #probe}. */
+    public CompletableFuture<ServerSession> openSession(String host, int port) {
+        return connect(host, port, adminLogins)
                 .orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(ServerSession::new);
     }
 
-    /** Adds the clients whose writes do not end. Asks for them now and then, and only if the server has written nothing lately. */
-    private CompletableFuture<Server> addWaiting(String key, Opened opened, Server server) {
+    /** Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is idle. */
+    private CompletableFuture<ServerStatus> addBlockedWrites(String key, Opened opened, ServerStatus server) {
         long now = System.nanoTime();
-        Still known = still.get(key);
+        Idle known = idle.get(key);
         if (!server.isWritable()
                 || server.settings().isEmpty()
                 || known == null
                 || !known.position().equals(server.position())) {
-            still.put(key, new Still(server.position(), now, now, null));
+            idle.put(key, new Idle(server.position(), now, now, null));
             return CompletableFuture.completedFuture(server);
         }
-        if (now - known.nanos() < STILL.toNanos()
-                || (known.waiting() == null && now - known.lookedNanos() < STILL.toNanos())) {
-            return CompletableFuture.completedFuture(server.with(known.waiting()));
+        if (now - known.nanos() < IDLE_THRESHOLD.toNanos()
+                || (known.blockedWrites() == null && now - known.checkedNanos() < IDLE_THRESHOLD.toNanos())) {
+            return CompletableFuture.completedFuture(server.with(known.blockedWrites()));
         }
-        return opened.connection().join().query(MYSQL_WAITING).handle((rows, failure) -> {
-            Server.Waiting waiting = failure == null ? waiting(rows) : known.waiting();
-            still.put(key, new Still(known.position(), known.nanos(), now, waiting));
-            return server.with(waiting);
+        return opened.connection().join().query(MYSQL_BLOCKED_WRITES).handle((rows, failure) -> {
+            ServerStatus.BlockedWrites blockedWrites = failure == null ? blockedWrites(rows) : known.blockedWrites();
+            idle.put(key, new Idle(known.position(), known.nanos(), now, blockedWrites));
+            return server.with(blockedWrites);
         });
     }
 
-    static Server.@Nullable Waiting waiting(List<Map<String, String>> rows) {
+    static ServerStatus.@Nullable BlockedWrites blockedWrites(List<Map<String, String>> rows) {
         return rows.stream()
                 .map(row -> {
                     String state = row.getOrDefault("state", "");
                     Cause cause = state.contains("space")
                             ? Cause.FULL_DISK
                             : state.contains("semi-sync")
-                                    ? Cause.ACKNOWLEDGEMENT
+                                    ? Cause.SEMI_SYNC_ACK
                                     : state.contains("lock") ? Cause.LOCK : Cause.COMMIT;
-                    return new Server.Waiting(
+                    return new ServerStatus.BlockedWrites(
                             cause,
                             Integer.parseInt(row.getOrDefault("clients", "1")),
                             Integer.parseInt(row.getOrDefault("seconds", "0")));
                 })
-                .reduce((one, other) -> new Server.Waiting(
+                .reduce((one, other) -> new ServerStatus.BlockedWrites(
                         one.cause().compareTo(other.cause()) < 0 ? one.cause() : other.cause(),
                         one.clients() + other.clients(),
                         Math.max(one.seconds(), other.seconds())))
                 .orElse(null);
     }
 
-    private CompletableFuture<Server> ask(
-            Opened opened, Duration maxAge, Function<Server, CompletableFuture<Server>> more) {
-        CompletableFuture<Server> answer = opened.connection()
-                .thenCompose(connection -> protocol.ask(connection, maxAge))
+    private CompletableFuture<ServerStatus> probe(
+            Opened opened, Duration maxAge, Function<ServerStatus, CompletableFuture<ServerStatus>> more) {
+        CompletableFuture<ServerStatus> response = opened.connection()
+                .thenCompose(connection -> protocol.probe(connection, maxAge))
                 .thenCompose(more);
-        // on the thread that sends and receives: a node that is busy or was frozen must not take others for dead
+        // time out on the event loop, so that a stall of this node (load, GC pause) is not mistaken for a dead server
         loop.execute(() -> {
             long end = System.nanoTime() + timeout.toNanos();
             loop.schedule(
-                    () -> answer.completeExceptionally(
-                            System.nanoTime() - end < LATE.toNanos()
+                    () -> response.completeExceptionally(
+                            System.nanoTime() - end < STALL_THRESHOLD.toNanos()
                                     ? new TimeoutException()
-                                    : new CancellationException("this node stood still meanwhile")),
+                                    : new CancellationException("this node stalled during the probe")),
                     timeout.toMillis(),
                     TimeUnit.MILLISECONDS);
         });
-        return answer;
+        return response;
     }
 
     @Override
@@ -474,20 +467,11 @@ public final class DatabaseProbe implements RoleProbe {
         return literal == null ? addresses.get(host) : literal;
     }
 
-    private static long microsSince(long nanos) {
-        return TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - nanos) + 1;
-    }
-
-    @Override
-    public long distanceMicros(String host, int port) {
-        return distances.getOrDefault(host + " " + port, 0L);
-    }
-
     @Override
     public void forget(String host, int port) {
-        distances.remove(host + " " + port);
-        lost.remove(host + " " + port);
-        still.remove(host + " " + port);
+
+        disconnected.remove(host + " " + port);
+        idle.remove(host + " " + port);
         aliases.remove(new HostPort(host, port));
         Opened known = connections.remove(host + " " + port);
         if (known != null) {
@@ -502,7 +486,6 @@ public final class DatabaseProbe implements RoleProbe {
         }
         return address(host).thenCompose(address -> {
             CompletableFuture<SqlConnection> result = new CompletableFuture<>();
-            long started = System.nanoTime();
             new Bootstrap()
                     .group(loop)
                     .channel(NioSocketChannel.class)
@@ -530,15 +513,11 @@ public final class DatabaseProbe implements RoleProbe {
                     .connect(new InetSocketAddress(address, port))
                     .addListener(connected -> {
                         Throwable cause = connected.cause();
-                        if (cause == null) {
-                            long micros = microsSince(started);
-                            distances.merge(
-                                    host + " " + port, micros, (known, now) -> Math.min(now, known + known / SLOWER));
-                        } else if (cause instanceof ChannelException) {
+                        if (cause instanceof ChannelException) {
                             // this node has too many open files, for example
                             result.completeExceptionally(new CancellationException(
                                     "this node cannot open a connection: " + cause.getCause()));
-                        } else {
+                        } else if (cause != null) {
                             result.completeExceptionally(cause);
                         }
                     });
@@ -546,9 +525,9 @@ public final class DatabaseProbe implements RoleProbe {
         });
     }
 
-    /** The last address counts if there is no new one soon: a slow name server must not make databases look dead. */
+    /** Falls back to the last known address, so that a slow DNS server does not make databases look dead. */
     private CompletableFuture<InetAddress> address(String host) {
-        CompletableFuture<InetAddress> found = lookups.resolve(host, LONGEST_LOOKUP)
+        CompletableFuture<InetAddress> found = lookups.resolve(host, LOOKUP_TIMEOUT)
                 .thenApply(all -> {
                     addresses.put(host, all.get(0));
                     return all.get(0);
@@ -559,19 +538,19 @@ public final class DatabaseProbe implements RoleProbe {
                         .orTimeout(timeout.toMillis() / 2, TimeUnit.MILLISECONDS)
                         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                                 failure instanceof TimeoutException
-                                        ? new CancellationException("its name was not found in time")
+                                        ? new CancellationException("the DNS lookup timed out")
                                         : failure))
                 : found.copy()
-                        .completeOnTimeout(last, LOOKUP.toMillis(), TimeUnit.MILLISECONDS)
+                        .completeOnTimeout(last, STALE_ADDRESS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .exceptionally(failure -> last);
     }
 
     /**
-     * Asks a MySQL or MariaDB server.
+     * Queries the status of a MySQL or MariaDB server.
      *
-     * @param maxAge asks a master ten times in this time whether it replicates, too
+     * @param maxAge a master's replication status is queried at most ten times in this period
      */
-    static CompletableFuture<Server> askMySql(SqlConnection connection, Duration maxAge) {
+    static CompletableFuture<ServerStatus> probeMySql(SqlConnection connection, Duration maxAge) {
         return select(connection, MYSQL_ROLE).thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(role);
@@ -579,25 +558,28 @@ public final class DatabaseProbe implements RoleProbe {
             boolean isGroup =
                     !settings.getOrDefault("group_replication_group_name", "").isEmpty();
             String statement = isGroup ? MYSQL_GROUP : isMariaDb ? "show all slaves status" : "show replica status";
-            Long alone = connection.aloneNanos;
-            if (alone != null && !isGroup && isWritable(role) && System.nanoTime() - alone < maxAge.toNanos() / 10) {
+            Long noSourceNanos = connection.noSourceNanos;
+            if (noSourceNanos != null
+                    && !isGroup
+                    && isWritable(role)
+                    && System.nanoTime() - noSourceNanos < maxAge.toNanos() / 10) {
                 return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), isMariaDb, false));
             }
             return select(connection, statement).handle((all, failure) -> {
                 if (failure == null) {
                     List<Map<String, String>> sources = all.stream()
-                            .filter(row -> !REHEARSAL.equals(row.get("Connection_name"))
-                                    && !REHEARSAL.equals(row.get("Channel_Name")))
+                            .filter(row -> !TEST_CHANNEL.equals(row.get("Connection_name"))
+                                    && !TEST_CHANNEL.equals(row.get("Channel_Name")))
                             .toList();
-                    connection.aloneNanos = sources.isEmpty() ? System.nanoTime() : null;
+                    connection.noSourceNanos = sources.isEmpty() ? System.nanoTime() : null;
                     return mysqlServer(role, settings, sources, isMariaDb, isGroup);
                 }
                 Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
                 throw new CompletionException(
-                        cause instanceof ServerError error && MISSING_GRANTS.contains(error.code())
+                        cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())
                                 ? new ServerError(
                                         error.code(),
-                                        "the user needs the right "
+                                        "the user needs the privilege "
                                                 + (isGroup
                                                         ? "select on performance_schema.replication_group_members"
                                                         : isMariaDb ? "slave monitor" : "replication client"))
@@ -606,15 +588,15 @@ public final class DatabaseProbe implements RoleProbe {
         });
     }
 
-    /** Whatever a server says of itself is kept, compared and sent to the other nodes. So its size is limited here. */
+    /** Runs a query and limits the size of the result, which is stored, compared and sent to the other nodes. */
     private static CompletableFuture<List<Map<String, String>>> select(SqlConnection connection, String sql) {
         return connection.query(sql).thenApply(rows -> {
             if (rows.size() > MAX_SOURCES) {
-                throw new CompletionException(new ServerError("", "it names " + rows.size() + " sources"));
+                throw new CompletionException(new ServerError("", "the server reports " + rows.size() + " sources"));
             }
             int gtids = 0;
             for (Map<String, String> row : rows) {
-                row.replaceAll((column, text) -> GTIDS.contains(column) ? text : limited(column, text));
+                row.replaceAll((column, text) -> GTIDS.contains(column) ? text : truncate(column, text));
                 gtids += GTIDS.stream()
                         .mapToInt(column -> row.getOrDefault(column, "").length())
                         .sum();
@@ -627,7 +609,7 @@ public final class DatabaseProbe implements RoleProbe {
         });
     }
 
-    private static String limited(String column, String text) {
+    private static String truncate(String column, String text) {
         int max = column.equals("settings") ? MAX_SETTINGS : MAX_TEXT;
         String start = text.length() <= max ? text : text.substring(0, max);
         // in JSON, each would become six characters
@@ -647,7 +629,7 @@ public final class DatabaseProbe implements RoleProbe {
         return settings;
     }
 
-    private static Server mysqlServer(
+    private static ServerStatus mysqlServer(
             Map<String, String> role,
             Map<String, String> settings,
             List<Map<String, String>> rows,
@@ -664,44 +646,44 @@ public final class DatabaseProbe implements RoleProbe {
         String position = role.getOrDefault("position", "").replace("\n", "");
         double uptime =
                 Double.parseDouble(role.getOrDefault("now", "0")) - Double.parseDouble(role.getOrDefault("run", "0"));
-        return new Server(
+        return new ServerStatus(
                         isMariaDb ? role.getOrDefault("id", "") : uuid,
                         role.getOrDefault("run", ""),
                         Integer.parseInt(log.substring(log.lastIndexOf('.') + 1)),
                         0,
-                        isMariaDb ? History.ofMariaDb(position) : History.parse(position),
-                        isMariaDb ? History.ofMariaDb(role.getOrDefault("history", "")) : History.NONE,
+                        isMariaDb ? GtidSet.ofMariaDb(position) : GtidSet.parse(position),
+                        isMariaDb ? GtidSet.ofMariaDb(role.getOrDefault("history", "")) : GtidSet.NONE,
                         received(rows),
                         Integer.parseInt(role.getOrDefault("replicas", "-1")),
-                        // a member without a majority of its group elects nobody
+                        // a member that has lost the group's majority cannot commit
                         isWritable(role) && !(isGroup && rows.isEmpty()),
                         sources,
                         isGroup
                                 ? List.of("belongs to Group Replication, which elects its own master")
-                                : unfit(settings, rows, isMariaDb),
-                        obstacles(settings, rows),
+                                : replicationBlockers(settings, rows, isMariaDb),
+                        promotionBlockers(settings, rows),
                         List.of(),
                         null,
                         System.currentTimeMillis() - Math.round(1000 * uptime),
                         settings)
-                .withHindrances();
+                .withFailoverWarnings();
     }
 
-    /** Why it cannot follow another server. */
-    private static List<String> unfit(
+    private static List<String> replicationBlockers(
             Map<String, String> settings, List<Map<String, String>> sources, boolean isMariaDb) {
         Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
         List<String> found = new ArrayList<>();
         if (sources.size() > 1
                 || !(row.getOrDefault("Connection_name", "") + row.getOrDefault("Channel_Name", "")).isEmpty()) {
-            found.add("has several sources, or one with a name");
+            found.add("uses multi-source replication or a named channel");
         }
         boolean hasGtids = isMariaDb
                 ? sources.isEmpty() || !"No".equals(row.get("Using_Gtid"))
                 : "ON".equals(settings.get("gtid_mode")) && (sources.isEmpty() || "1".equals(row.get("Auto_Position")));
         String version = settings.getOrDefault("version", "");
-        if (isMariaDb && Server.isOlder(version, OLDEST_MARIADB)) {
-            found.add("has MariaDB " + version + ", which cannot follow its replicas; " + OLDEST_MARIADB + " can");
+        if (isMariaDb && ServerStatus.isOlder(version, OLDEST_MARIADB)) {
+            found.add("runs MariaDB " + version + ", which cannot be demoted to a replica; upgrade to " + OLDEST_MARIADB
+                    + " or newer");
         }
         if (!hasGtids) {
             found.add("replicates without GTIDs");
@@ -709,30 +691,29 @@ public final class DatabaseProbe implements RoleProbe {
         return found;
     }
 
-    /** Why it cannot become the master. */
-    private static List<String> obstacles(Map<String, String> settings, List<Map<String, String>> sources) {
+    private static List<String> promotionBlockers(Map<String, String> settings, List<Map<String, String>> sources) {
         Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
         List<String> found = new ArrayList<>();
-        if (!Server.isOn(settings.get("log_bin"))
-                || !(Server.isOn(settings.get("log_slave_updates"))
-                        || Server.isOn(settings.get("log_replica_updates")))) {
-            found.add("has no binary log, or does not write there what it replicates (log_bin, log_slave_updates)");
+        if (!ServerStatus.isOn(settings.get("log_bin"))
+                || !(ServerStatus.isOn(settings.get("log_slave_updates"))
+                        || ServerStatus.isOn(settings.get("log_replica_updates")))) {
+            found.add("does not write replicated transactions to a binary log (log_bin, log_slave_updates)");
         }
         if (FILTERS.stream().anyMatch(filter -> !row.getOrDefault(filter, "").isEmpty())) {
-            found.add("does not replicate all tables");
+            found.add("has replication filters");
         }
         if (!row.getOrDefault("SQL_Delay", "0").equals("0")) {
-            found.add("replicates late on purpose (SQL_Delay)");
+            found.add("is a delayed replica (SQL_Delay)");
         }
         if (!row.getOrDefault("Last_SQL_Error", "").isEmpty()) {
-            found.add("has an error in its replication: " + row.get("Last_SQL_Error"));
+            found.add("has an applier error: " + row.get("Last_SQL_Error"));
         }
         return found;
     }
 
     /**
-     * How much a replica has received from its source. Empty if it has lost the connection, but not if a person has stopped it; and with
-     * several sources, because nobody can say which one has sent something.
+     * The receiver's position in its source's binary log. Empty while it is reconnecting, but not if the operator has stopped it. Also
+     * empty with several sources, because progress could not be attributed to one of them.
      */
     static String received(List<Map<String, String>> rows) {
         Map<String, String> row = rows.size() == 1 ? rows.get(0) : Map.of();
@@ -748,13 +729,13 @@ public final class DatabaseProbe implements RoleProbe {
         return List.of("0", "OFF").contains(role.get("read_only"));
     }
 
-    /** A replica that only waits to apply what it receives, for example during a backup, lacks nothing. One with an error does. */
+    /** A replica whose applier is stopped without an error, for example during a backup, still counts as receiving. */
     static Source mysqlSource(Map<String, String> row, boolean isMariaDb) {
         String source = isMariaDb ? "Master_" : "Source_";
         String replica = isMariaDb ? "Slave_" : "Replica_";
         String receives = row.getOrDefault(replica + "IO_Running", "No");
         boolean isApplying = "Yes".equals(row.get(replica + "SQL_Running"));
-        String arrived = row.getOrDefault(isMariaDb ? "Gtid_IO_Pos" : "Retrieved_Gtid_Set", "")
+        String retrieved = row.getOrDefault(isMariaDb ? "Gtid_IO_Pos" : "Retrieved_Gtid_Set", "")
                 .replaceAll("\\s", "");
         return new Source(
                 row.getOrDefault(source + (isMariaDb ? "Server_Id" : "UUID"), ""),
@@ -764,13 +745,13 @@ public final class DatabaseProbe implements RoleProbe {
                 !receives.equals("No"),
                 isApplying,
                 lag(row.get("Seconds_Behind_" + (isMariaDb ? "Master" : "Source"))),
-                isMariaDb ? History.ofMariaDb(arrived) : History.parse(arrived),
+                isMariaDb ? GtidSet.ofMariaDb(retrieved) : GtidSet.parse(retrieved),
                 receives.equals("Yes")
                         ? row.getOrDefault("Last_SQL_Error", "")
                         : row.getOrDefault("Last_IO_Error", ""));
     }
 
-    /** A server can say anything. */
+    /** Returns -1 for NULL, and for a value that is not an int. */
     private static int lag(@Nullable String seconds) {
         try {
             return seconds == null ? -1 : Integer.parseInt(seconds);
@@ -788,7 +769,7 @@ public final class DatabaseProbe implements RoleProbe {
                 "ONLINE".equals(row.get("member_state")));
     }
 
-    private static Server postgresServer(Map<String, String> row) {
+    private static ServerStatus postgresServer(Map<String, String> row) {
         if (!"t".equals(row.get("may_read"))) {
             throw new CompletionException(new ServerError("", "the user needs the role pg_read_all_stats"));
         }
@@ -802,16 +783,16 @@ public final class DatabaseProbe implements RoleProbe {
                 true,
                 true,
                 lag(row.get("lag")),
-                History.NONE,
+                GtidSet.NONE,
                 "");
         String id = row.getOrDefault("id", "");
-        return new Server(
+        return new ServerStatus(
                 id,
                 row.getOrDefault("run", ""),
                 0,
                 Integer.parseInt(row.getOrDefault("timeline", "0"), isWritable ? 16 : 10),
-                History.parse(id + ":1-" + row.getOrDefault("position", "0")),
-                History.NONE,
+                GtidSet.parse(id + ":1-" + row.getOrDefault("position", "0")),
+                GtidSet.NONE,
                 row.getOrDefault("received", ""),
                 Integer.parseInt(row.getOrDefault("replicas", "-1")),
                 isWritable,

@@ -3,11 +3,11 @@ package io.heliograph.db;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
-/** Decides whether this node may log in to a server, and how: whoever gets a login could pass it on to another server. */
+/** Supplies the credentials for a server. Only approved servers get any, because a rogue server could relay the login to another one. */
 @FunctionalInterface
 public interface Logins {
 
-    /** Returns null if nobody who may has named this server. */
+    /** Returns null unless an administrator has named this server. */
     @Nullable
     DatabaseLogin at(HostPort server);
 }

@@ -35,7 +35,7 @@ final class MySqlConnection extends SqlConnection {
     private static final int SCRAMBLE = 20;
     private static final int FIRST_SCRAMBLE = 8;
     private static final int COM_QUERY = 3;
-    /** Largest packet that starts with 0xFE and is no row. */
+    /** Maximum length of an EOF packet; a longer packet that starts with 0xFE is a row. */
     private static final int MAX_EOF = 8;
 
     private static final int OK = 0;
@@ -45,7 +45,7 @@ final class MySqlConnection extends SqlConnection {
     private static final int ERROR = 0xFF;
     private static final int FULL_LOGIN = 4;
     private static final int REQUEST_KEY = 2;
-    /** Characters of an RSA key; computing with a longer one takes long. */
+    /** Maximum length of an RSA public key in PEM; a longer one would cost too much CPU time. */
     private static final int MAX_KEY = 2000;
 
     private static final String NATIVE = "mysql_native_password";
@@ -61,7 +61,7 @@ final class MySqlConnection extends SqlConnection {
     }
 
     private Step step = Step.GREETING;
-    /** The server's random bytes. */
+    /** The server's authentication nonce. */
     private byte[] scramble = {};
 
     private long missingColumns;
@@ -93,7 +93,7 @@ final class MySqlConnection extends SqlConnection {
                 throw error;
             }
             step = Step.IDLE;
-            queryEnds(error);
+            completeQuery(error);
             return;
         }
         switch (step) {
@@ -106,13 +106,13 @@ final class MySqlConnection extends SqlConnection {
                 missingColumns = readLength(message);
                 step = missingColumns == 0 ? Step.IDLE : Step.COLUMNS;
                 if (missingColumns == 0) {
-                    queryEnds(null);
+                    completeQuery(null);
                 }
             }
             case COLUMNS -> {
                 if (missingColumns-- > 0) {
                     for (int i = 0; i < 4; i++) {
-                        message.skipBytes(Math.toIntExact(readLength(message))); // 60 columns, several times a second
+                        message.skipBytes(Math.toIntExact(readLength(message))); // skipped, because decoding is costly
                     }
                     columns.add(readText(message));
                 } else {
@@ -122,7 +122,7 @@ final class MySqlConnection extends SqlConnection {
             case ROWS -> {
                 if (first == EOF && message.readableBytes() <= MAX_EOF) {
                     step = Step.IDLE;
-                    queryEnds(null);
+                    completeQuery(null);
                     return;
                 }
                 Map<String, String> row = new HashMap<>();
@@ -167,7 +167,7 @@ final class MySqlConnection extends SqlConnection {
             send(connected, next++, header(connected, flags));
             startTls(connected, login.tls());
         }
-        // the server requests another method if it needs one
+        // the server sends an AuthSwitchRequest if it needs another plugin
         String known = method.equals(SHA2) ? SHA2 : NATIVE;
         byte[] proof = proof(known);
         ByteBuf response = header(connected, flags);
@@ -210,8 +210,8 @@ final class MySqlConnection extends SqlConnection {
                 if (login.tls() == null && !login.trustsKeys()) {
                     throw new ServerError(
                             "",
-                            "the server requests the password, and anybody can be that server: set ca for TLS, or"
-                                    + " trust-server-keys in a safe network");
+                            "the server requests the password, but its identity is unverified: set ca for TLS, or"
+                                    + " trust-server-keys in a trusted network");
                 }
                 isKeyRequested = login.tls() == null;
                 ByteBuf response = connected.alloc().buffer();
@@ -227,8 +227,7 @@ final class MySqlConnection extends SqlConnection {
                         .toString();
                 send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encryptedPassword(key)));
             }
-            // else: the server knows the password already, and the next packet is OK; or it breaks the rules, and gets
-            // no response
+            // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no response
         }
     }
 
@@ -250,7 +249,7 @@ final class MySqlConnection extends SqlConnection {
         }
     }
 
-    /** The password, combined with the server's random bytes. */
+    /** The authentication response: the password's hash, scrambled with the server's nonce. */
     private byte[] proof(String method) {
         if (login.password().isEmpty()) {
             return new byte[0];

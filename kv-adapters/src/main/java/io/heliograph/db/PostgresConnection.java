@@ -27,7 +27,7 @@ final class PostgresConnection extends SqlConnection {
 
     private static final int PROTOCOL = 3 << 16;
     private static final int TLS_REQUEST = 80877103;
-    /** A server can make this machine compute for long. */
+    /** Limits the CPU time that a server can demand for SCRAM. */
     private static final int MAX_ITERATIONS = 20_000;
 
     private static final String SCRAM = "SCRAM-SHA-256";
@@ -88,7 +88,7 @@ final class PostgresConnection extends SqlConnection {
     void received(ChannelHandlerContext connected, ByteBuf message) throws Exception {
         if (isTlsRequested) {
             isTlsRequested = false;
-            // more than one byte comes from somebody in between
+            // extra bytes may have been injected by a man in the middle (CVE-2021-23222)
             if (message.readableBytes() != 1 || message.readByte() != 'S' || login.tls() == null) {
                 throw new ServerError("", "the server does not offer TLS");
             }
@@ -131,7 +131,7 @@ final class PostgresConnection extends SqlConnection {
                 if (!loggedIn.complete(this)) {
                     ServerError ended = error;
                     error = null;
-                    queryEnds(ended);
+                    completeQuery(ended);
                 }
             }
             default -> {
@@ -203,7 +203,7 @@ final class PostgresConnection extends SqlConnection {
         String last = NO_BINDING + ",r=" + nonce;
         byte[] signed = utf8("n=,r=" + clientNonce + "," + challenge + "," + last);
         clientNonce = ""; // one challenge for each login
-        // not on this thread, which serves all servers
+        // PBKDF2 is slow, and this event loop serves all servers
         CompletableFuture.supplyAsync(() -> salted(salt, iterations))
                 .thenAcceptAsync(salted -> prove(connected, salted, signed, last), connected.executor())
                 .exceptionally(failure -> {

@@ -8,49 +8,44 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks database servers of one type for their role.
+ * Probes database servers of one type for their role and replication status.
  *
- * <p>Threads: any; no method blocks.
+ * <p>Threads: any; no method blocks. Futures can complete on an I/O thread, which callbacks must not block.
  */
 public interface RoleProbe extends AutoCloseable {
 
     /**
-     * Asks a server for its role.
+     * Probes a server over a persistent connection, which serves one probe at a time.
      *
-     * @param maxAge opens a new connection if the last one is older: a server that hangs may still respond on that. Asks a master ten times
-     *     in this time whether it replicates, too
-     * @return fails with {@link ServerError} if the server responds with something else, with {@link UnknownHostException} or {@link
-     *     CancellationException} if it was not asked, otherwise with the reason why it does not respond
+     * @param maxAge reconnects if the connection is older, because a server that accepts no new connections can still respond on an old
+     *     one. A master's replication status is queried at most ten times in this period
+     * @return fails with {@link ServerError} if the server responds with an error; with {@link UnknownHostException} or {@link
+     *     CancellationException} if this node could not probe it; with any other exception if it is unreachable
      */
-    CompletableFuture<Server> ask(String host, int port, Duration maxAge);
+    CompletableFuture<ServerStatus> probe(String host, int port, Duration maxAge);
 
-    /** The same over a connection of its own: the one that is kept answers one question at a time. */
-    CompletableFuture<Server> askOnce(String host, int port);
+    /** Like {@link #probe}, over a temporary connection, so that it can run concurrently with other probes. */
+    CompletableFuture<ServerStatus> probeOnce(String host, int port);
 
     /**
-     * The replicas that are connected to a server, as far as the user may see them.
+     * The replicas that are connected to a server, as far as the user's privileges show them.
      *
-     * @param count 0 if there are none, or if the user may not see them
-     * @param addresses {@code host:port} where they may be, if that is valid at all: a replica can report a wrong host, or
-     *     none, and its connection does not tell its port
+     * @param count 0 if there are none, or if the privileges are missing
+     * @param addresses unvalidated guesses of the form {@code host:port}: a replica can report a wrong host or none, and its connection
+     *     does not reveal its listening port
      */
     record Replicas(int count, List<String> addresses) {}
 
-    /** Asks a server for its replicas. Never fails. */
+    /** Lists a server's replicas. Never fails: an error gives an empty result. */
     CompletableFuture<Replicas> replicas(String host, int port);
 
-    /** Whether the server has closed the connection since it was asked last: it may have ended. */
-    boolean hasLost(String host, int port);
+    /** Whether the server has closed the persistent connection since the last probe, an early sign of a crash. */
+    boolean wasDisconnected(String host, int port);
 
-    /** Whether a server and a name have the same IP address. The name is looked up again meanwhile, for later calls. */
+    /** Whether a server and a host name resolve to the same IP address. Uses cached addresses, and refreshes them in the background. */
     boolean isSameHost(HostPort server, String name);
 
-    /** How long a connection to a server takes at best, in microseconds: one round trip. 0 if there was none yet. */
-    default long distanceMicros(String host, int port) {
-        return 0;
-    }
-
-    /** Closes the connection to a server that is no longer asked. */
+    /** Closes the connection to a server that is no longer monitored. */
     void forget(String host, int port);
 
     @Override

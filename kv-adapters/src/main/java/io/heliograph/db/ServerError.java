@@ -1,6 +1,6 @@
 package io.heliograph.db;
 
-/** A response of a database server that is not what was asked for. The server is up. */
+/** An error or invalid response from a database server. It shows that the server is up. */
 public final class ServerError extends Exception {
 
     private static final long serialVersionUID = 1L;
@@ -15,7 +15,7 @@ public final class ServerError extends Exception {
         this.code = code;
     }
 
-    /** Whether the server serves nobody now: PostgreSQL starts, recovers or shuts down. */
+    /** Whether PostgreSQL is starting, recovering or shutting down (SQLSTATE 57P03, {@code cannot_connect_now}). */
     public boolean isNotServing() {
         return code.equals("57P03");
     }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A connection to a MySQL or MariaDB server, for several statements. Ends with the first failure of the network.
+ * A session on a MySQL or MariaDB server. The first I/O error or timeout closes it.
  *
  * <p>Threads: one at a time; every call blocks.
  */
@@ -26,22 +26,22 @@ public final class ServerSession implements AutoCloseable {
     /**
      * Runs a statement.
      *
-     * @return rows by name of the column, without columns that are null
-     * @throws ServerError if the server rejects it
-     * @throws IOException if it does not respond in time; the statement may have been carried out
+     * @return the rows, each a map from column name to value that omits SQL NULLs
+     * @throws ServerError if the server rejects the statement
+     * @throws IOException after a timeout or I/O error; the statement may have been executed
      */
     public List<Map<String, String>> run(String sql, Duration timeout) throws ServerError, IOException {
         return await(connection.query(sql), timeout);
     }
 
-    /** Asks the server who it is, and what it has. */
-    public Server ask(Duration timeout) throws ServerError, IOException {
-        return await(DatabaseProbe.askMySql(connection, Duration.ZERO), timeout);
+    /** Queries the server's status. Throws like {@link #run}. */
+    public ServerStatus status(Duration timeout) throws ServerError, IOException {
+        return await(DatabaseProbe.probeMySql(connection, Duration.ZERO), timeout);
     }
 
-    private <T> T await(CompletableFuture<T> answer, Duration timeout) throws ServerError, IOException {
+    private <T> T await(CompletableFuture<T> response, Duration timeout) throws ServerError, IOException {
         try {
-            return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ServerError error) {
                 throw error;
@@ -55,7 +55,7 @@ public final class ServerSession implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             close();
-            throw new IOException("this node stops", e);
+            throw new IOException("this node is shutting down", e);
         }
     }
 

@@ -28,7 +28,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Bytes of one response, or of the login. */
     private static final int MAX_RESPONSE = 1 << 20;
-    /** Counts for each message and each field, because an empty one needs memory, too. */
+    /** Bytes charged for each message and each field, because an empty one also takes memory. */
     private static final int OVERHEAD = 64;
 
     /** Completes after the login. */
@@ -37,8 +37,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Completes if the server ends the connection. */
     final CompletableFuture<Void> lost = new CompletableFuture<>();
 
-    /** When the server said that it replicates from nobody; null if it does, or was not asked. */
-    volatile @Nullable Long aloneNanos;
+    /** {@link System#nanoTime} at which the server last reported no replication source; null if it has one, or was not queried. */
+    volatile @Nullable Long noSourceNanos;
 
     final DatabaseLogin login;
     private final String host;
@@ -60,7 +60,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /**
      * Sends a query.
      *
-     * @return rows by name of the column, without columns that are null; fails with a {@link ServerError}, or with an {@link
+     * @return the rows, as maps from column name to value without SQL NULLs; fails with a {@link ServerError}, or with an {@link
      *     IOException} after which the connection is closed
      */
     CompletableFuture<List<Map<String, String>>> query(String sql) {
@@ -115,7 +115,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
-    void queryEnds(@Nullable ServerError error) {
+    void completeQuery(@Nullable ServerError error) {
         CompletableFuture<List<Map<String, String>>> ended = result;
         result = null;
         if (ended != null && error != null) {
@@ -160,7 +160,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         } else if (cause instanceof IOException || cause instanceof ServerError) {
             fail(cause);
         } else {
-            // it responds, but with something else than a database server
+            // the peer is up, but does not speak the protocol
             fail(new ServerError("", "invalid response: " + cause.getMessage()));
         }
         connected.close();

@@ -1,6 +1,6 @@
 /**
- * Asks database servers for their role, without blocking a thread. Speaks only the part of each protocol that this needs, so that a
- * server can neither request files of this machine nor a password without encryption.
+ * Non-blocking probes of MySQL, MariaDB and PostgreSQL servers. Only the required subset of each wire protocol is implemented, so that a
+ * server can request neither local files nor an unencrypted password.
  */
 @NullMarked
 package io.heliograph.db;

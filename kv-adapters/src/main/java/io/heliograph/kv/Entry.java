@@ -10,6 +10,7 @@ import java.util.Objects;
  */
 public record Entry(String key, String value) {
 
+    /** @throws IllegalArgumentException if key or value violates {@link Limits} */
     public Entry {
         Limits.checkKey(key);
         Limits.checkValue(key, value);

@@ -10,7 +10,7 @@ package io.heliograph.kv;
  */
 public record MasterService(String name, String cluster, String address, int port) {
 
-    /** Whether the store must not have this service. */
+    /** Whether the service must be deregistered from the store. */
     public boolean isRemoved() {
         return address.isEmpty();
     }

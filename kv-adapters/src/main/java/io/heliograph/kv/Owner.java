@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * from its predecessor of the same name, whose log assigned the same indexes to other writes. Of two such groups, the
  * one with the higher epoch takes ownership of the store, and the other one is fenced.
  *
- * @param name name of the group, {@code cluster} in the configuration
+ * @param name name of the group, {@code group} in the configuration
  * @param epoch epoch of the newest revision that the group writes, 0 while unknown
  * @param group number that no other group of this name has, 0 while unknown; 0 matches every group of this name
  */
@@ -29,7 +29,7 @@ public record Owner(String name, long epoch, long group) {
         Revision.of(epoch, 0);
     }
 
-    /** Any group of this name. */
+    /** Creates an owner that matches any group of this name. */
     public Owner(String name) {
         this(name, 0, 0);
     }

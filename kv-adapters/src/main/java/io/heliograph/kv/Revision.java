@@ -14,8 +14,8 @@ public record Revision(long value) implements Comparable<Revision> {
     public static final Revision NONE = new Revision(0);
 
     /**
-     * Highest value of a revision. The epoch above it is never used, because some tools write 2<sup>53</sup> - 1 as
-     * "the largest number": as a fence it could never be passed.
+     * Highest value of a revision. The epoch above it is never used, because some tools write 2<sup>53</sup> - 1 as a
+     * maximum, and no revision could ever exceed such a fence.
      */
     public static final long MAX_VALUE = (1L << 53) - 1 - (1L << 40);
 

@@ -48,7 +48,8 @@ public interface StoreAdapter extends AutoCloseable {
     void writeAs(Owner owner);
 
     /**
-     * Writes each write set, unless the condition protects what the store holds of it.
+     * Writes each write set whose stored revision satisfies the condition. Failures of the store are returned as
+     * results.
      *
      * @param batch at most a few hundred write sets with distinct heads
      * @return one result for each write set, in the order of the batch
@@ -85,20 +86,21 @@ public interface StoreAdapter extends AutoCloseable {
     List<StoredEntry> readKeys(Collection<String> keys) throws StoreException;
 
     /**
-     * Reports keys that anybody changes, until {@link #close}. Some changes can be missing, for example during an outage, or all
-     * if the store does not support this.
+     * Reports keys that any client changes, until {@link #close}. Best effort: changes can be missed, for example
+     * during an outage, and a store without watches reports none.
      *
      * @param prefixes paths without a trailing slash; replace those of an earlier call
-     * @param changed receives each key, or a path if any key below it may have changed, on a thread that it must not block
+     * @param changed receives each key, or a path if any key below it may have changed, on a thread that it must not
+     *     block
      */
     default void watch(Collection<String> prefixes, Consumer<String> changed) {}
 
     /**
-     * Finds services that differ from {@link WriteSet#service}. Services that cannot be published, see
-     * {@link #serviceProblem}, are tried again, and are no difference.
+     * Finds services that differ from {@link WriteSet#service}. Services that cannot be published, see {@link
+     * #serviceProblem}, are retried and do not count as drift.
      *
      * @param delivered write sets that the store held before this call
-     * @return a few words for each head whose service differs
+     * @return a short description of each difference, by head
      * @throws StoreException when the store cannot be read
      */
     default Map<String, String> findServiceDrift(Collection<WriteSet> delivered) throws StoreException {

@@ -35,7 +35,7 @@ public sealed interface StoreResult {
         return Objects.requireNonNull(Type.BY_CLASS.get(getClass()));
     }
 
-    /** Whether the store did not respond as it should, so that further write sets would probably fail, too. */
+    /** Whether the store failed to respond, so that further write sets would probably fail too. */
     default boolean isOutage() {
         return type() == Type.UNAVAILABLE || type() == Type.INDETERMINATE;
     }

@@ -11,11 +11,11 @@ import java.util.Set;
  * keeps the revision with the head, even after a deletion.
  *
  * @param revision position of the write; never {@link Revision#NONE}
- * @param decidedAt time of the write in milliseconds since 1970 by the leader's clock, 0 if it was not recorded. For
- *     display only: the revision determines the order
+ * @param decidedAt time of the write in milliseconds since the Unix epoch, by the leader's clock, 0 if it was not
+ *     recorded. For display only: the revision determines the order
  * @param action whether the keys are set or deleted
  * @param entries one to {@link #MAX_ENTRIES} entries with distinct keys; a deletion ignores their values
- * @param service what stores with services publish in the same transaction; empty for none
+ * @param service the service that Consul registers in the same transaction; empty for none
  */
 public record WriteSet(
         Revision revision, long decidedAt, Action action, List<Entry> entries, Optional<MasterService> service) {
@@ -32,6 +32,7 @@ public record WriteSet(
      */
     public static final int MAX_ENTRIES = 62;
 
+    /** @throws IllegalArgumentException without a revision, for a duplicate key, or for 0 or too many entries */
     public WriteSet {
         entries = List.copyOf(entries);
         if (revision.equals(Revision.NONE)) {

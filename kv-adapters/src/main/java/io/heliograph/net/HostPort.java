@@ -18,6 +18,7 @@ public record HostPort(String host, int port) {
     private static final Pattern FORMAT = Pattern.compile("(?:\\[([^\\[\\]]+)]|([^\\[\\]]+)):([0-9]{1,9})");
     private static final Pattern HOST = Pattern.compile("[\\p{Alnum}_]([\\p{Alnum}._-]*[\\p{Alnum}_])?\\.?");
 
+    /** @throws IllegalArgumentException if host or port is invalid */
     public HostPort {
         if (host.isEmpty() || host.length() > MAX_HOST) {
             throw new IllegalArgumentException("a host has 1 to " + MAX_HOST + " characters, not " + host.length());
@@ -31,7 +32,8 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Parses {@code host:port}. Failover tools leave out the brackets of an IPv6 address, or add some to other hosts.
+     * Parses {@code host:port}. Accepts an IPv6 address without brackets and other hosts with brackets, because
+     * failover tools send both.
      *
      * @throws IllegalArgumentException with one line that names the problem
      */
@@ -44,7 +46,7 @@ public record HostPort(String host, int port) {
         return new HostPort(host, Integer.parseInt(found.group(3)));
     }
 
-    /** RFC 4291, section 2.2: eight groups, of which one or more zeros are left out once. */
+    /** RFC 4291, section 2.2: eight groups, of which one run of zero groups may be abbreviated as {@code ::}. */
     private static boolean isIpv6(String host) {
         String text = host.replaceFirst("(?<=:)[0-9]{1,3}(\\.[0-9]{1,3}){3}$", "0:0");
         String[] groups = text.split(":", -1);

@@ -12,7 +12,7 @@ class DatabaseProbeTest {
 
     @ParameterizedTest
     @CsvSource({"Yes,Yes,0,true", "Yes,No,0,true", "Yes,No,1062,false", "Connecting,Yes,0,false", "No,No,0,false"})
-    void when_a_replica_is_asked_then_it_receives_unless_it_lacks_a_connection_or_has_an_error(
+    void when_a_replica_is_probed_then_it_is_receiving_unless_it_is_disconnected_or_has_an_applier_error(
             String connection, String applier, String error, boolean isReceiving) {
         Map<String, String> mariaDb =
                 Map.of("Slave_IO_Running", connection, "Slave_SQL_Running", applier, "Last_SQL_Errno", error);
@@ -23,7 +23,7 @@ class DatabaseProbeTest {
     }
 
     @Test
-    void when_a_replica_has_lost_its_source_or_has_several_then_nobody_sends_to_it() {
+    void when_a_replica_is_reconnecting_or_has_several_sources_then_its_received_position_is_empty() {
         Map<String, String> stopped =
                 Map.of("Slave_IO_Running", "No", "Master_Log_File", "log.7", "Read_Master_Log_Pos", "4");
         Map<String, String> lost =

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A database server can send anything. It costs this node little, and does not delay the answers of other servers. */
+/** Whatever a database server sends costs this node bounded resources, and does not delay the probes of other servers. */
 class HostileServerTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -45,8 +45,8 @@ class HostileServerTest {
 
     private static final DatabaseLogin LOGIN = new DatabaseLogin("helio", "secret", null, true);
 
-    /** Messages before the login, after it, and then for ever. */
-    enum Answer {
+    /** Messages before the login, after it, and then repeated endlessly. */
+    enum Response {
         COLUMNS_WITHOUT_END(mysql(LOGGED_IN, mysqlPacket(1, 0xFE, 255, 255, 255, 255, 0, 0, 0, 0)), COLUMN),
         ROWS_WITHOUT_END(
                 mysql(LOGGED_IN, mysqlPacket(1, 1), COLUMN, mysqlPacket(3, 0xFE, 0, 0, 0, 0)), mysqlPacket(4, 0)),
@@ -65,7 +65,7 @@ class HostileServerTest {
         private final byte[] first;
         private final byte[] repeated;
 
-        Answer(byte[] first, byte[] repeated) {
+        Response(byte[] first, byte[] repeated) {
             this.isPostgres = first[0] == 'R';
             this.first = first;
             this.repeated = repeated;
@@ -146,7 +146,7 @@ class HostileServerTest {
     }
 
     /** Sends the first bytes when the client has sent something, if it must speak first, and then repeats the others. */
-    private void answer(byte[] first, byte[] repeated, boolean waits) {
+    private void respond(byte[] first, byte[] repeated, boolean waits) {
         Thread thread = new Thread(() -> {
             while (!server.isClosed()) {
                 try (Socket client = server.accept();
@@ -179,23 +179,23 @@ class HostileServerTest {
 
     private void expectFailure(DatabaseProbe probe) {
         assertThatThrownBy(() ->
-                        probe.ask("127.0.0.1", server.getLocalPort(), TIMEOUT).join())
+                        probe.probe("127.0.0.1", server.getLocalPort(), TIMEOUT).join())
                 .isInstanceOf(Exception.class);
     }
 
     @ParameterizedTest
     @EnumSource
-    void when_an_answer_never_ends_then_the_connection_is_closed_soon_and_others_are_not_delayed(Answer answer)
+    void when_a_response_never_ends_then_the_connection_is_closed_soon_and_others_are_not_delayed(Response response)
             throws Exception {
-        answer(answer.first, answer.repeated, answer.isPostgres);
-        try (DatabaseProbe probe = probe(answer.isPostgres);
+        respond(response.first, response.repeated, response.isPostgres);
+        try (DatabaseProbe probe = probe(response.isPostgres);
                 ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = closed.getLocalPort();
             closed.close();
             for (int i = 0; i < 3; i++) {
                 expectFailure(probe);
                 long started = System.nanoTime();
-                assertThatThrownBy(() -> probe.ask("127.0.0.1", port, TIMEOUT).join())
+                assertThatThrownBy(() -> probe.probe("127.0.0.1", port, TIMEOUT).join())
                         .hasMessageContaining("refused");
                 assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(TIMEOUT.dividedBy(2));
             }
@@ -227,18 +227,18 @@ class HostileServerTest {
         return join(packets.toArray(byte[][]::new));
     }
 
-    /** Answers the question for its role, and then the one for its sources. */
-    private void answer(Map<String, String> role, List<Map<String, String>> sources) {
+    /** Responds to the role query, and then to the replication status query. */
+    private void respond(Map<String, String> role, List<Map<String, String>> sources) {
         Thread thread = new Thread(() -> {
             while (!server.isClosed()) {
                 try (Socket client = server.accept();
                         DataInputStream in = new DataInputStream(client.getInputStream());
                         OutputStream out = client.getOutputStream()) {
                     out.write(mysql());
-                    for (byte[] answer : List.of(LOGGED_IN, result(List.of(role)), result(sources))) {
+                    for (byte[] response : List.of(LOGGED_IN, result(List.of(role)), result(sources))) {
                         int length = Integer.reverseBytes(in.readInt()) & 0xFFFFFF;
                         in.readNBytes(length);
-                        out.write(answer);
+                        out.write(response);
                     }
                     in.read();
                 } catch (IOException e) {
@@ -268,22 +268,21 @@ class HostileServerTest {
         return role;
     }
 
-    /** Each node keeps what a server says, compares it, and sends it to the others. */
+    /** Each node stores a server's status, compares it, and sends it to the others. */
     @Test
-    void when_a_server_says_too_much_then_it_counts_as_an_error() {
+    void when_a_gtid_set_is_too_long_then_the_probe_fails() {
         String gtids = IntStream.range(1, 4_000).mapToObj(i -> i + "-7-" + i).collect(Collectors.joining(","));
-        answer(role("position", gtids), List.of());
+        respond(role("position", gtids), List.of());
         try (DatabaseProbe probe = probe(false)) {
             assertThatThrownBy(() ->
-                            probe.askOnce("127.0.0.1", server.getLocalPort()).join())
+                            probe.probeOnce("127.0.0.1", server.getLocalPort()).join())
                     .hasMessageContaining("its GTIDs have " + gtids.length());
         }
     }
 
     @Test
-    void when_a_server_names_thousands_of_sources_then_it_counts_as_an_error_and_delays_no_other_one()
-            throws Exception {
-        answer(
+    void when_a_server_reports_thousands_of_sources_then_the_probe_fails_and_delays_no_other_one() throws Exception {
+        respond(
                 role("id", "7"),
                 IntStream.range(0, 4_500)
                         .mapToObj(i -> Map.of("Master_Host", "n" + i + ".invalid", "Master_Port", "3306"))
@@ -291,38 +290,40 @@ class HostileServerTest {
         try (DatabaseProbe probe = probe(false);
                 ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(() ->
-                            probe.askOnce("127.0.0.1", server.getLocalPort()).join())
-                    .hasMessageContaining("it names 4500 sources");
-            HostPort watched = new HostPort("127.0.0.1", 3306);
+                            probe.probeOnce("127.0.0.1", server.getLocalPort()).join())
+                    .hasMessageContaining("reports 4500 sources");
+            HostPort monitored = new HostPort("127.0.0.1", 3306);
             for (int i = 0; i < 4_500; i++) {
-                assertThat(probe.isSameHost(watched, "n" + i + ".invalid")).isFalse();
+                assertThat(probe.isSameHost(monitored, "n" + i + ".invalid")).isFalse();
             }
             int port = closed.getLocalPort();
             closed.close();
-            assertThatThrownBy(() -> probe.askOnce("localhost", port).join()).hasMessageContaining("refused");
+            assertThatThrownBy(() -> probe.probeOnce("localhost", port).join()).hasMessageContaining("refused");
         }
     }
 
     @Test
-    void when_a_server_sends_a_long_text_then_it_is_cut_off() {
-        answer(role("run", "1".repeat(200_000)), List.of());
+    void when_a_server_sends_a_long_value_then_it_is_truncated() {
+        respond(role("run", "1".repeat(200_000)), List.of());
         try (DatabaseProbe probe = probe(false)) {
-            assertThat(probe.askOnce("127.0.0.1", server.getLocalPort()).join().run())
+            assertThat(probe.probeOnce("127.0.0.1", server.getLocalPort())
+                            .join()
+                            .run())
                     .hasSize(300);
         }
     }
 
-    /** Whoever gets a login could pass it on to another server. */
+    /** A rogue server could relay the login to another server. */
     @Test
-    void when_nobody_has_named_a_server_then_it_gets_no_connection() throws Exception {
+    void when_no_administrator_has_named_a_server_then_the_probe_does_not_connect() throws Exception {
         server.setSoTimeout(500);
         try (DatabaseProbe probe = DatabaseProbe.mysql(named -> null, named -> null, TIMEOUT)) {
             int port = server.getLocalPort();
-            for (CompletableFuture<?> question : List.of(
-                    probe.ask("127.0.0.1", port, TIMEOUT),
-                    probe.askOnce("127.0.0.1", port),
-                    probe.open("127.0.0.1", port))) {
-                assertThatThrownBy(question::join).hasMessageContaining("no administrator has named this server");
+            for (CompletableFuture<?> attempt : List.of(
+                    probe.probe("127.0.0.1", port, TIMEOUT),
+                    probe.probeOnce("127.0.0.1", port),
+                    probe.openSession("127.0.0.1", port))) {
+                assertThatThrownBy(attempt::join).hasMessageContaining("no administrator has named this server");
             }
             assertThat(probe.replicas("127.0.0.1", port).join().addresses()).isEmpty();
             assertThatThrownBy(server::accept).isInstanceOf(SocketTimeoutException.class);
@@ -330,14 +331,14 @@ class HostileServerTest {
     }
 
     @Test
-    void when_an_answer_is_any_bytes_then_the_probe_fails_and_goes_on() {
+    void when_a_response_is_random_bytes_then_each_probe_fails_cleanly() {
         Random random = new Random(4711);
         try (DatabaseProbe mysql = probe(false);
                 DatabaseProbe postgres = probe(true)) {
             byte[] valid = mysql(
                     LOGGED_IN, mysqlPacket(1, 1), COLUMN, mysqlPacket(3, 0xFE, 0, 0, 0, 0), mysqlPacket(4, 1, 'x'));
             byte[] broken = new byte[64];
-            answer(valid, broken, false);
+            respond(valid, broken, false);
             for (int i = 0; i < 200; i++) {
                 random.nextBytes(broken);
                 valid[random.nextInt(valid.length)] = (byte) random.nextInt();

@@ -32,7 +32,10 @@ class HostPortTest {
         assertThat(address).isEqualTo(new HostPort(host, port)).hasToString(text);
     }
 
-    /** A database server can name any text as the host of its source. The nodes send it to each other. */
+    /**
+     * A database server can name any text as the host of its source. Nodes send that text to each other, so it must
+     * survive a round trip.
+     */
     @Property
     void when_a_host_is_accepted_then_its_text_is_parsed_again(
             @ForAll @CharRange(from = '0', to = ':') @Chars({'a', 'F', '.', ':'}) @StringLength(min = 1, max = 12)
@@ -55,7 +58,7 @@ class HostPortTest {
         "[10.0.0.7]:3306, 10.0.0.7:3306",
         "[db1]:3306, db1:3306"
     })
-    void when_a_tool_writes_brackets_in_its_own_way_then_the_address_is_clear(String text, String address) {
+    void when_a_tool_writes_brackets_in_a_nonstandard_way_then_the_address_is_parsed(String text, String address) {
         assertThat(HostPort.parse(text)).hasToString(address);
     }
 

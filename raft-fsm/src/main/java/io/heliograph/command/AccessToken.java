@@ -3,13 +3,13 @@ package io.heliograph.command;
 import java.util.List;
 
 /**
- * A caller of the HTTP API whom all nodes know.
+ * An API token in the replicated state, valid on every node.
  *
  * @param name unique name
  * @param role {@code read}, {@code write} or {@code admin}
  * @param clusters the only clusters that it may change; empty for all
  * @param hash hash of the secret; the secret itself is never in the log
- * @param createdBy who created it, at most {@value Command#MAX_BY} characters
+ * @param createdBy name of the creating caller, at most {@value Command#MAX_BY} characters
  * @param createdAt in milliseconds since 1970, as the other times
  * @param expiresAt 0 for never
  */

@@ -12,7 +12,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -80,8 +82,8 @@ public final class BinaryFormat {
         return addresses;
     }
 
-    static Watch.Kind readKind(DataInputStream in) throws IOException {
-        return ofWireId(Watch.Kind.values(), Watch.Kind::wireId, in);
+    private static Monitoring.Kind readKind(DataInputStream in) throws IOException {
+        return ofWireId(Monitoring.Kind.values(), Monitoring.Kind::wireId, in);
     }
 
     static void writeKnown(DataOutputStream out, List<KnownServer> known) throws IOException {
@@ -97,7 +99,7 @@ public final class BinaryFormat {
 
     static List<KnownServer> readKnown(DataInputStream in) throws IOException {
         int count = in.readInt();
-        if (count < 0 || count > Watch.MAX_SERVERS) {
+        if (count < 0 || count > Monitoring.MAX_SERVERS) {
             throw new IOException(count + " known servers");
         }
         List<KnownServer> known = new ArrayList<>();
@@ -108,119 +110,166 @@ public final class BinaryFormat {
     }
 
     /** Writes a byte, 0 for none, then the rest. */
-    public static void writeWatch(DataOutputStream out, @Nullable Watch watch) throws IOException {
-        out.writeByte(watch == null ? 0 : watch.kind().wireId());
-        if (watch != null) {
-            writeHostPorts(out, watch.servers());
-            writeHostPorts(out, watch.eligible());
-            writeKnown(out, watch.known());
+    public static void writeMonitoring(DataOutputStream out, @Nullable Monitoring monitoring) throws IOException {
+        out.writeByte(monitoring == null ? 0 : monitoring.kind().wireId());
+        if (monitoring != null) {
+            writeHostPorts(out, monitoring.servers());
+            writePlacement(out, monitoring.placement());
+            writeHostPorts(out, monitoring.eligible());
+            writeKnown(out, monitoring.known());
         }
     }
 
-    public static @Nullable Watch readWatch(DataInputStream in) throws IOException {
+    public static @Nullable Monitoring readMonitoring(DataInputStream in) throws IOException {
         in.mark(1);
         if (in.readUnsignedByte() == 0) {
             return null;
         }
         in.reset();
-        return new Watch(
+        return new Monitoring(
                 readKind(in),
-                readHostPorts(in, Watch.MAX_SERVERS),
-                readHostPorts(in, Watch.MAX_SERVERS),
+                readHostPorts(in, Monitoring.MAX_SERVERS),
+                readPlacement(in),
+                readHostPorts(in, Monitoring.MAX_SERVERS),
                 readKnown(in));
     }
 
     private static void writeSemiSync(DataOutputStream out, SemiSync semiSync) throws IOException {
         writeHostPorts(out, semiSync.servers());
-        out.writeInt(semiSync.needed());
+        out.writeInt(semiSync.requiredAcks());
         out.writeLong(semiSync.timeoutMillis());
     }
 
     private static SemiSync readSemiSync(DataInputStream in) throws IOException {
-        return new SemiSync(readHostPorts(in, Watch.MAX_SERVERS), in.readInt(), in.readLong());
+        return new SemiSync(readHostPorts(in, Monitoring.MAX_SERVERS), in.readInt(), in.readLong());
     }
 
     public static void writePolicy(DataOutputStream out, FailoverPolicy policy) throws IOException {
+        out.writeByte(policy.mode().wireId());
         writeSemiSync(out, policy.semiSync());
-        writeHostPorts(out, policy.never());
-        out.writeLong(policy.lastAt());
+        out.writeLong(policy.maxDataLossMillis());
+        writeHostPorts(out, policy.noPromote());
     }
 
     public static FailoverPolicy readPolicy(DataInputStream in) throws IOException {
-        return new FailoverPolicy(readSemiSync(in), readHostPorts(in, Watch.MAX_SERVERS), in.readLong());
+        return new FailoverPolicy(
+                ofWireId(FailoverPolicy.Mode.values(), FailoverPolicy.Mode::wireId, in),
+                readSemiSync(in),
+                in.readLong(),
+                readHostPorts(in, Monitoring.MAX_SERVERS));
     }
 
-    public static void writeWishes(DataOutputStream out, FailoverWishes wishes) throws IOException {
-        writeHostPorts(out, wishes.preferred());
-        out.writeBoolean(wishes.isLocal());
-        out.writeInt(wishes.pauses().size());
-        for (FailoverWishes.Pause each : wishes.pauses()) {
+    private static void writePlacement(DataOutputStream out, Placement placement) throws IOException {
+        List<HostPort> declared =
+                Monitoring.sorted(List.copyOf(placement.dataCentres().keySet()));
+        writeHostPorts(out, declared);
+        for (HostPort server : declared) {
+            writeString(out, placement.dataCentres().getOrDefault(server, ""));
+        }
+        writeHostPorts(out, placement.preferred());
+        out.writeBoolean(placement.isSameDcOnly());
+    }
+
+    private static Placement readPlacement(DataInputStream in) throws IOException {
+        Map<HostPort, String> dataCentres = new HashMap<>();
+        for (HostPort server : readHostPorts(in, Monitoring.MAX_SERVERS)) {
+            dataCentres.put(server, readString(in));
+        }
+        return new Placement(dataCentres, readHostPorts(in, Monitoring.MAX_SERVERS), in.readBoolean());
+    }
+
+    /** Writes a byte, 0 or 1, then the settings if it is 1. */
+    static void writeSettings(DataOutputStream out, @Nullable ClusterSettings settings) throws IOException {
+        out.writeBoolean(settings != null);
+        if (settings != null) {
+            out.writeByte(settings.kind().wireId());
+            writeHostPorts(out, settings.servers());
+            writePolicy(out, settings.policy());
+            writePlacement(out, settings.placement());
+        }
+    }
+
+    static @Nullable ClusterSettings readSettings(DataInputStream in) throws IOException {
+        return in.readBoolean()
+                ? new ClusterSettings(
+                        readKind(in), readHostPorts(in, Monitoring.MAX_SERVERS), readPolicy(in), readPlacement(in))
+                : null;
+    }
+
+    public static void writeRestrictions(DataOutputStream out, FailoverRestrictions restrictions) throws IOException {
+        out.writeInt(restrictions.pauses().size());
+        for (FailoverRestrictions.Pause each : restrictions.pauses()) {
             writeOptionalHostPort(out, each.server());
             out.writeLong(each.until());
+            writeString(out, each.reason());
         }
+        out.writeLong(restrictions.cooldownUntil());
     }
 
-    public static FailoverWishes readWishes(DataInputStream in) throws IOException {
-        List<HostPort> preferred = readHostPorts(in, Watch.MAX_SERVERS);
-        boolean isLocal = in.readBoolean();
+    public static FailoverRestrictions readRestrictions(DataInputStream in) throws IOException {
         int count = in.readInt();
-        List<FailoverWishes.Pause> pauses = new ArrayList<>();
+        List<FailoverRestrictions.Pause> pauses = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            pauses.add(new FailoverWishes.Pause(readOptionalHostPort(in), in.readLong()));
+            pauses.add(new FailoverRestrictions.Pause(readOptionalHostPort(in), in.readLong(), readString(in)));
         }
-        return new FailoverWishes(preferred, isLocal, pauses);
+        return new FailoverRestrictions(pauses, in.readLong());
     }
 
-    public static void writeMove(DataOutputStream out, Move move) throws IOException {
-        out.writeByte(move.phase().wireId());
-        out.writeLong(move.id());
-        out.writeByte(move.kind().wireId());
-        writeHostPort(out, move.from());
-        writeHostPort(out, move.to());
-        writeOptionalHostPort(out, move.before());
-        writeHostPorts(out, move.witnesses());
-        writeSemiSync(out, move.semiSync());
-        writeHostPorts(out, move.differing());
-        out.writeInt(move.samples().size());
-        for (Move.Sample each : move.samples()) {
+    public static void writeReparent(DataOutputStream out, Reparent reparent) throws IOException {
+        out.writeByte(reparent.phase().wireId());
+        out.writeLong(reparent.id());
+        out.writeByte(reparent.kind().wireId());
+        writeHostPort(out, reparent.from());
+        writeHostPort(out, reparent.to());
+        writeOptionalHostPort(out, reparent.earlierMaster());
+        writeHostPorts(out, reparent.witnesses());
+        writeSemiSync(out, reparent.semiSync());
+        writeHostPorts(out, reparent.unrepointed());
+        out.writeInt(reparent.samples().size());
+        for (Reparent.Sample each : reparent.samples()) {
             out.writeLong(each.time());
             writeString(out, each.position());
         }
-        writeString(out, move.reason());
-        writeString(out, move.by());
+        writeString(out, reparent.reason());
+        writeString(out, reparent.by());
     }
 
-    public static Move readMove(DataInputStream in) throws IOException {
-        Move.Phase phase = ofWireId(Move.Phase.values(), Move.Phase::wireId, in);
+    public static Reparent readReparent(DataInputStream in) throws IOException {
+        Reparent.Phase phase = ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in);
         long id = in.readLong();
-        Move.Kind kind = ofWireId(Move.Kind.values(), Move.Kind::wireId, in);
+        Reparent.Kind kind = ofWireId(Reparent.Kind.values(), Reparent.Kind::wireId, in);
         HostPort from = readHostPort(in);
         HostPort to = readHostPort(in);
-        HostPort before = readOptionalHostPort(in);
-        List<HostPort> witnesses = readHostPorts(in, Watch.MAX_SERVERS);
+        HostPort earlierMaster = readOptionalHostPort(in);
+        List<HostPort> witnesses = readHostPorts(in, Monitoring.MAX_SERVERS);
         SemiSync semiSync = readSemiSync(in);
-        List<HostPort> differing = readHostPorts(in, Watch.MAX_SERVERS);
+        List<HostPort> unrepointed = readHostPorts(in, Monitoring.MAX_SERVERS);
         int count = in.readInt();
-        List<Move.Sample> samples = new ArrayList<>();
+        List<Reparent.Sample> samples = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            samples.add(new Move.Sample(in.readLong(), readString(in)));
+            samples.add(new Reparent.Sample(in.readLong(), readString(in)));
         }
-        return new Move(
+        return new Reparent(
                 id,
                 kind,
                 from,
                 to,
                 phase,
-                before,
+                earlierMaster,
                 witnesses,
                 semiSync,
-                differing,
+                unrepointed,
                 samples,
                 readString(in),
                 readString(in));
     }
 
-    private static <T> T ofWireId(T[] values, ToIntFunction<T> wireId, DataInputStream in) throws IOException {
+    /**
+     * Reads one byte, and returns the value that has this number.
+     *
+     * @throws IOException if there is none
+     */
+    public static <T> T ofWireId(T[] values, ToIntFunction<T> wireId, DataInputStream in) throws IOException {
         int read = in.readUnsignedByte();
         return Arrays.stream(values)
                 .filter(each -> wireId.applyAsInt(each) == read)

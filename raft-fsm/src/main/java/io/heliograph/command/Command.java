@@ -23,7 +23,7 @@ public sealed interface Command {
         BARRIER(1, Barrier.class),
         SET_MASTER(2, SetMaster.class),
         SUBMIT_MASTERS(3, SubmitMasters.class),
-        FORGET_CLUSTER(4, ForgetCluster.class),
+        REMOVE_CLUSTER(4, RemoveCluster.class),
         PUT_ENTRY(5, PutEntry.class),
         RAISE_EPOCH(6, RaiseEpoch.class),
         DELETE_ENTRY(7, DeleteEntry.class),
@@ -32,20 +32,22 @@ public sealed interface Command {
         SET_ALIAS(10, SetAlias.class),
         BEGIN_GROUP(12, BeginGroup.class),
         RAISE_LEVEL(14, RaiseLevel.class),
-        WATCH_CLUSTER(15, WatchCluster.class),
-        UNWATCH_CLUSTER(16, UnwatchCluster.class),
-        SET_OBSERVED_MASTER(18, SetObservedMaster.class),
+
+        SET_DETECTED_MASTER(18, SetDetectedMaster.class),
         BLANK_MASTER(19, BlankMaster.class),
         SET_KNOWN(20, SetKnown.class),
         CREATE_TOKEN(21, CreateToken.class),
         REVOKE_TOKEN(22, RevokeToken.class),
         RECORD_NOTIFIED(24, RecordNotified.class),
-        BEGIN_MOVE(25, BeginMove.class),
-        OPEN_MASTER(26, OpenMaster.class),
-        END_MOVE(27, EndMove.class),
-        SET_POLICY(28, SetPolicy.class),
+        BEGIN_REPARENT(25, BeginReparent.class),
+        PROMOTE_MASTER(26, PromoteMaster.class),
+        END_REPARENT(27, EndReparent.class),
+
         PAUSE(30, Pause.class),
-        PREFER(31, Prefer.class);
+        ADD_CLUSTER(32, AddCluster.class),
+        CONFIGURE_CLUSTER(33, ConfigureCluster.class),
+        ACKNOWLEDGE(34, Acknowledge.class),
+        SUSPEND_FAILOVER(35, SuspendFailover.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -71,15 +73,15 @@ public sealed interface Command {
     record Barrier() implements Command {}
 
     /**
-     * Sets the master of a cluster.
+     * Publishes the master of a cluster.
      *
      * @param alias alias of the cluster; see {@link #checkAlias}
-     * @param prefix prefix of the keys that publish masters, from the configuration of the leader
+     * @param prefix prefix of the keys that publish masters, from the configuration of the proposing node
      * @param master the new master
      * @param expected reject the command unless this is the current master; null to skip the check
      * @param register whether to register an unknown alias or to reject it
-     * @param reason reason for the failover history; at most {@value #MAX_REASON} characters
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param reason reason for the history; at most {@value #MAX_REASON} characters
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      * @param generation promotion number assigned by the failover tool; 0 for none. The command is rejected if the cluster has
      *     a master of a higher generation, so late and repeated calls of the tool change nothing
      */
@@ -99,25 +101,27 @@ public sealed interface Command {
             if (generation < 0) {
                 throw new IllegalArgumentException("a generation is at least 1, not " + generation);
             }
-            if (reason.length() > MAX_REASON) {
-                throw new IllegalArgumentException(
-                        "a reason has at most " + MAX_REASON + " characters, not " + reason.length());
-            }
+            checkReason(reason);
         }
     }
 
-    /** Makes the nodes observe the servers of a registered cluster. */
-    record WatchCluster(String alias, Watch.Kind kind, List<HostPort> servers) implements Command {
-        public WatchCluster {
-            servers = new Watch(kind, servers, List.of()).servers();
-        }
-    }
-
-    /** Ends {@link WatchCluster}. */
-    record UnwatchCluster(String alias) implements Command {}
+    /** Registers a cluster. If the alias is registered already, nothing changes, whatever its master is. */
+    record AddCluster(SetMaster command) implements Command {}
 
     /**
-     * Sets the servers that may become the master of a watched cluster, with their positions.
+     * Replaces the settings of a registered cluster: a compare-and-set, because the proposer has checked the new settings against the
+     * servers. Ends no cooldown, and accepts no changed server identity.
+     *
+     * @param master the command is rejected if another server is the master
+     * @param expected the command is rejected if the cluster has other settings; null for an unmonitored cluster
+     * @param next null stops monitoring
+     */
+    record ConfigureCluster(
+            String alias, HostPort master, @Nullable ClusterSettings expected, @Nullable ClusterSettings next)
+            implements Command {}
+
+    /**
+     * Records the eligible servers of a monitored cluster, with their identities and positions.
      *
      * @param revision revision of the cluster that this is based on; with another one, nothing changes
      * @param known the master and the eligible servers
@@ -129,66 +133,72 @@ public sealed interface Command {
     }
 
     /**
-     * Publishes the master that the nodes have observed.
+     * Publishes a master whose promotion the nodes have detected.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes. The name of the
      *     old master would not be enough: it may have become the master again
      */
-    record SetObservedMaster(SetMaster command, long revision) implements Command {}
+    record SetDetectedMaster(SetMaster command, long revision) implements Command {}
 
     /**
-     * Empties the keys of a watched cluster, whose master is gone, until a master is published.
+     * Blanks the keys of a monitored cluster whose master is dead, until a master is published.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
     record BlankMaster(String alias, long revision, long decidedAt) implements Command {}
 
     /**
-     * Begins to move the master of a watched cluster. From now on, no server of it may be made writable. If the master is gone, its keys
-     * are emptied.
+     * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
+     * blanks the keys.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
-    record BeginMove(String alias, long revision, Move move, long decidedAt) implements Command {}
+    record BeginReparent(String alias, long revision, Reparent reparent, long decidedAt) implements Command {}
 
     /**
-     * Names the only server that may be made writable, and publishes it. The name of the old master gives the move up.
+     * Names the only server that may be made writable, and publishes it. Naming the old master aborts the reparent.
      *
-     * @param move {@link Move#id}; changes nothing unless this move is closing
+     * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code DEMOTING}
      */
-    record OpenMaster(long move, SetMaster command) implements Command {}
+    record PromoteMaster(long reparent, SetMaster command) implements Command {}
 
     /**
-     * Ends a move: all servers follow the master.
+     * Completes a reparent: every server has been repointed, or cannot be.
      *
-     * @param move {@link Move#id}; changes nothing unless this move is opening
-     * @param differing see {@link Move#differing}
+     * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code PROMOTING}
+     * @param errantServers servers that cannot rejoin because they have errant transactions
      */
-    record EndMove(String alias, long move, List<HostPort> differing) implements Command {
-        public EndMove {
-            differing = Watch.sorted(differing);
+    record EndReparent(String alias, long reparent, List<HostPort> errantServers) implements Command {
+        public EndReparent {
+            errantServers = Monitoring.sorted(errantServers);
         }
     }
 
-    /** Decides who replaces a dead master of a watched cluster. Confirms the last automatic failover. */
-    record SetPolicy(String alias, FailoverPolicy policy) implements Command {}
+    /**
+     * Records an operator's acknowledgement for a monitored cluster.
+     *
+     * @param server drops the recorded identity and position of this server, so that its current data is accepted; null ends the
+     *     cooldown instead
+     */
+    record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
+
+    /** Suspends automatic failover, if it is on; see {@link FailoverPolicy.Mode#SUSPENDED}. */
+    record SuspendFailover(String alias) implements Command {}
 
     /**
-     * Pauses automatic failovers, or ends a pause.
+     * Begins or ends a pause of automatic failover, or the maintenance of a server.
      *
-     * @param alias a watched cluster; empty for all clusters
+     * @param alias a monitored cluster; empty for all clusters
      * @param server in maintenance; null for the cluster
      * @param until in milliseconds since 1970; a time in the past ends it
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
-    record Pause(String alias, @Nullable HostPort server, long until, long decidedAt) implements Command {}
-
-    /** Sets {@link FailoverWishes#preferred} and {@link FailoverWishes#isLocal} of a watched cluster. */
-    record Prefer(String alias, List<HostPort> preferred, boolean isLocal) implements Command {
-        public Prefer {
-            preferred = List.copyOf(preferred);
+    record Pause(String alias, @Nullable HostPort server, long until, long decidedAt, String reason)
+            implements Command {
+        public Pause {
+            checkReason(reason);
         }
     }
 
@@ -210,7 +220,7 @@ public sealed interface Command {
     }
 
     /**
-     * Records that people were told of the failovers.
+     * Records that all receivers have accepted the notifications about changes of master.
      *
      * @param revision revision of the newest one
      */
@@ -226,9 +236,9 @@ public sealed interface Command {
     /**
      * Republishes masters with a new revision.
      *
-     * @param prefix prefix of the keys that publish masters, from the configuration of the leader
-     * @param masters masters known to the leader; a cluster whose master has changed since keeps the new one
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param prefix prefix of the keys that publish masters, from the configuration of the proposing node
+     * @param masters masters known to the proposing node; a cluster whose master has changed since keeps the new one
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
     record SubmitMasters(String prefix, List<AliasedMaster> masters, long decidedAt) implements Command {
         public SubmitMasters {
@@ -244,20 +254,20 @@ public sealed interface Command {
     /** Alias and master of a cluster. */
     record AliasedMaster(String alias, Master master) {}
 
-    /** Forgets a cluster. Its keys stay in the stores. */
-    record ForgetCluster(String alias) implements Command {}
+    /** Removes a cluster. Its keys stay in the stores. */
+    record RemoveCluster(String alias) implements Command {}
 
     /** Sets a plain entry. */
     record PutEntry(Entry entry) implements Command {}
 
     /**
-     * Deletes a plain entry, or all keys of a forgotten cluster.
+     * Deletes a plain entry, or all keys of a removed cluster.
      *
      * @param key key of the plain entry, or head key of the cluster
      */
     record DeleteEntry(String key) implements Command {}
 
-    /** Forgets a cluster and deletes its keys. */
+    /** Removes a cluster and deletes its keys. */
     record DeleteCluster(String alias) implements Command {}
 
     /**
@@ -294,7 +304,7 @@ public sealed interface Command {
     /**
      * A command together with its caller.
      *
-     * @param by caller, for the failover history; 1 to {@value #MAX_BY} characters
+     * @param by caller, for the history; 1 to {@value #MAX_BY} characters
      * @param command any other command
      */
     record Attributed(String by, Command command) implements Command {
@@ -313,8 +323,8 @@ public sealed interface Command {
      *
      * @param from old alias
      * @param to new alias; see {@link #checkAlias}
-     * @param prefix prefix of the keys that publish masters, from the configuration of the leader
-     * @param decidedAt time on the leader, in milliseconds since 1970
+     * @param prefix prefix of the keys that publish masters, from the configuration of the proposing node
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
     record SetAlias(String from, String to, String prefix, long decidedAt) implements Command {
         public SetAlias {
@@ -339,6 +349,13 @@ public sealed interface Command {
 
     /** Maximum number of masters in one {@link SubmitMasters}. */
     int MAX_SUBMIT = 500;
+
+    private static void checkReason(String reason) {
+        if (reason.length() > MAX_REASON) {
+            throw new IllegalArgumentException(
+                    "a reason has at most " + MAX_REASON + " characters, not " + reason.length());
+        }
+    }
 
     private static void checkEpoch(long epoch) {
         if (epoch < 1 || epoch > Revision.MAX_EPOCH) {

@@ -1,32 +1,32 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
-import io.heliograph.command.Command.BeginMove;
+import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
+import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndMove;
-import io.heliograph.command.Command.ForgetCluster;
-import io.heliograph.command.Command.OpenMaster;
+import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
-import io.heliograph.command.Command.Prefer;
+import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
+import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetObservedMaster;
-import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.UnwatchCluster;
-import io.heliograph.command.Command.WatchCluster;
+import io.heliograph.command.Command.SuspendFailover;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -64,20 +64,21 @@ public final class CommandCodec {
             case BARRIER -> {}
             case SET_MASTER -> writeSetMaster(out, (SetMaster) command);
             case RAISE_LEVEL -> out.writeInt(((RaiseLevel) command).atLeast());
-            case WATCH_CLUSTER -> {
-                BinaryFormat.writeString(out, ((WatchCluster) command).alias());
-                out.writeByte(((WatchCluster) command).kind().wireId());
-                BinaryFormat.writeHostPorts(out, ((WatchCluster) command).servers());
+            case ADD_CLUSTER -> writeSetMaster(out, ((AddCluster) command).command());
+            case CONFIGURE_CLUSTER -> {
+                BinaryFormat.writeString(out, ((ConfigureCluster) command).alias());
+                BinaryFormat.writeHostPort(out, ((ConfigureCluster) command).master());
+                BinaryFormat.writeSettings(out, ((ConfigureCluster) command).expected());
+                BinaryFormat.writeSettings(out, ((ConfigureCluster) command).next());
             }
-            case UNWATCH_CLUSTER -> BinaryFormat.writeString(out, ((UnwatchCluster) command).alias());
             case SET_KNOWN -> {
                 BinaryFormat.writeString(out, ((SetKnown) command).alias());
                 out.writeLong(((SetKnown) command).revision());
                 BinaryFormat.writeKnown(out, ((SetKnown) command).known());
             }
-            case SET_OBSERVED_MASTER -> {
-                out.writeLong(((SetObservedMaster) command).revision());
-                writeSetMaster(out, ((SetObservedMaster) command).command());
+            case SET_DETECTED_MASTER -> {
+                out.writeLong(((SetDetectedMaster) command).revision());
+                writeSetMaster(out, ((SetDetectedMaster) command).command());
             }
             case BLANK_MASTER -> {
                 BinaryFormat.writeString(out, ((BlankMaster) command).alias());
@@ -85,7 +86,7 @@ public final class CommandCodec {
                 out.writeLong(((BlankMaster) command).decidedAt());
             }
             case SUBMIT_MASTERS -> writeSubmitMasters(out, (SubmitMasters) command);
-            case FORGET_CLUSTER -> BinaryFormat.writeString(out, ((ForgetCluster) command).alias());
+            case REMOVE_CLUSTER -> BinaryFormat.writeString(out, ((RemoveCluster) command).alias());
             case DELETE_ENTRY -> BinaryFormat.writeString(out, ((DeleteEntry) command).key());
             case DELETE_CLUSTER -> BinaryFormat.writeString(out, ((DeleteCluster) command).alias());
             case RAISE_EPOCH -> out.writeLong(((RaiseEpoch) command).atLeast());
@@ -103,35 +104,32 @@ public final class CommandCodec {
             }
 
             case RECORD_NOTIFIED -> out.writeLong(((RecordNotified) command).revision());
-            case BEGIN_MOVE -> {
-                BinaryFormat.writeString(out, ((BeginMove) command).alias());
-                out.writeLong(((BeginMove) command).revision());
-                BinaryFormat.writeMove(out, ((BeginMove) command).move());
-                out.writeLong(((BeginMove) command).decidedAt());
+            case BEGIN_REPARENT -> {
+                BinaryFormat.writeString(out, ((BeginReparent) command).alias());
+                out.writeLong(((BeginReparent) command).revision());
+                BinaryFormat.writeReparent(out, ((BeginReparent) command).reparent());
+                out.writeLong(((BeginReparent) command).decidedAt());
             }
-            case OPEN_MASTER -> {
-                out.writeLong(((OpenMaster) command).move());
-                writeSetMaster(out, ((OpenMaster) command).command());
+            case PROMOTE_MASTER -> {
+                out.writeLong(((PromoteMaster) command).reparent());
+                writeSetMaster(out, ((PromoteMaster) command).command());
             }
-            case END_MOVE -> {
-                BinaryFormat.writeString(out, ((EndMove) command).alias());
-                out.writeLong(((EndMove) command).move());
-                BinaryFormat.writeHostPorts(out, ((EndMove) command).differing());
+            case END_REPARENT -> {
+                BinaryFormat.writeString(out, ((EndReparent) command).alias());
+                out.writeLong(((EndReparent) command).reparent());
+                BinaryFormat.writeHostPorts(out, ((EndReparent) command).errantServers());
             }
-            case SET_POLICY -> {
-                BinaryFormat.writeString(out, ((SetPolicy) command).alias());
-                BinaryFormat.writePolicy(out, ((SetPolicy) command).policy());
+            case ACKNOWLEDGE -> {
+                BinaryFormat.writeString(out, ((Acknowledge) command).alias());
+                BinaryFormat.writeOptionalHostPort(out, ((Acknowledge) command).server());
             }
+            case SUSPEND_FAILOVER -> BinaryFormat.writeString(out, ((SuspendFailover) command).alias());
             case PAUSE -> {
                 BinaryFormat.writeString(out, ((Pause) command).alias());
                 BinaryFormat.writeOptionalHostPort(out, ((Pause) command).server());
                 out.writeLong(((Pause) command).until());
                 out.writeLong(((Pause) command).decidedAt());
-            }
-            case PREFER -> {
-                BinaryFormat.writeString(out, ((Prefer) command).alias());
-                BinaryFormat.writeHostPorts(out, ((Prefer) command).preferred());
-                out.writeBoolean(((Prefer) command).isLocal());
+                BinaryFormat.writeString(out, ((Pause) command).reason());
             }
             case ATTRIBUTED -> {
                 BinaryFormat.writeString(out, ((Attributed) command).by());
@@ -170,20 +168,21 @@ public final class CommandCodec {
                     case BARRIER -> new Barrier();
                     case SET_MASTER -> readSetMaster(in);
                     case RAISE_LEVEL -> new RaiseLevel(in.readInt());
-                    case WATCH_CLUSTER -> new WatchCluster(
+                    case ADD_CLUSTER -> new AddCluster(readSetMaster(in));
+                    case CONFIGURE_CLUSTER -> new ConfigureCluster(
                             BinaryFormat.readString(in),
-                            BinaryFormat.readKind(in),
-                            BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS));
-                    case UNWATCH_CLUSTER -> new UnwatchCluster(BinaryFormat.readString(in));
+                            BinaryFormat.readHostPort(in),
+                            BinaryFormat.readSettings(in),
+                            BinaryFormat.readSettings(in));
                     case SET_KNOWN -> new SetKnown(
                             BinaryFormat.readString(in), in.readLong(), BinaryFormat.readKnown(in));
-                    case SET_OBSERVED_MASTER -> {
+                    case SET_DETECTED_MASTER -> {
                         long revision = in.readLong();
-                        yield new SetObservedMaster(readSetMaster(in), revision);
+                        yield new SetDetectedMaster(readSetMaster(in), revision);
                     }
                     case BLANK_MASTER -> new BlankMaster(BinaryFormat.readString(in), in.readLong(), in.readLong());
                     case SUBMIT_MASTERS -> readSubmitMasters(in);
-                    case FORGET_CLUSTER -> new ForgetCluster(BinaryFormat.readString(in));
+                    case REMOVE_CLUSTER -> new RemoveCluster(BinaryFormat.readString(in));
                     case DELETE_ENTRY -> new DeleteEntry(BinaryFormat.readString(in));
                     case DELETE_CLUSTER -> new DeleteCluster(BinaryFormat.readString(in));
                     case RAISE_EPOCH -> new RaiseEpoch(in.readLong());
@@ -198,23 +197,22 @@ public final class CommandCodec {
                     case REVOKE_TOKEN -> new RevokeToken(
                             BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
                     case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
-                    case BEGIN_MOVE -> new BeginMove(
-                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readMove(in), in.readLong());
-                    case OPEN_MASTER -> new OpenMaster(in.readLong(), readSetMaster(in));
-                    case END_MOVE -> new EndMove(
+                    case BEGIN_REPARENT -> new BeginReparent(
+                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
+                    case PROMOTE_MASTER -> new PromoteMaster(in.readLong(), readSetMaster(in));
+                    case END_REPARENT -> new EndReparent(
                             BinaryFormat.readString(in),
                             in.readLong(),
-                            BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS));
-                    case SET_POLICY -> new SetPolicy(BinaryFormat.readString(in), BinaryFormat.readPolicy(in));
+                            BinaryFormat.readHostPorts(in, Monitoring.MAX_SERVERS));
+                    case ACKNOWLEDGE -> new Acknowledge(
+                            BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
+                    case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));
                     case PAUSE -> new Pause(
                             BinaryFormat.readString(in),
                             BinaryFormat.readOptionalHostPort(in),
                             in.readLong(),
-                            in.readLong());
-                    case PREFER -> new Prefer(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readHostPorts(in, Watch.MAX_SERVERS),
-                            in.readBoolean());
+                            in.readLong(),
+                            BinaryFormat.readString(in));
                     case ATTRIBUTED -> readAttributed(in);
                 };
             }

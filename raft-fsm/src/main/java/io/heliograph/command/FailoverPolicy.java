@@ -4,48 +4,63 @@ import io.heliograph.net.HostPort;
 import java.util.List;
 
 /**
- * Whether Heliograph replaces a dead master of a cluster by itself.
+ * Whether a cluster fails over automatically, and what such a failover may lose.
  *
- * @param semiSync proves that no acknowledged write is lost; without acknowledgements, it has the time of {@link #mayLoseMillis};
- *     {@link SemiSync#NONE} if a person must replace a dead master
- * @param never servers that never become the master; sorted
- * @param lastAt time of the last failover that no person has confirmed, or when automatic failover was suspended, in milliseconds since
- *     1970; 0 for none
+ * @param semiSync the semi-sync settings that automatic failover relies on; {@link SemiSync#NONE} with asynchronous replication, and
+ *     unless the mode is {@link Mode#AUTOMATIC}
+ * @param maxDataLossMillis an automatic failover may lose the writes of this period before the master failed; 0 if semi-sync must
+ *     prove that none is lost
+ * @param noPromote servers that are never promoted; sorted
  */
-public record FailoverPolicy(SemiSync semiSync, List<HostPort> never, long lastAt) {
+public record FailoverPolicy(Mode mode, SemiSync semiSync, long maxDataLossMillis, List<HostPort> noPromote) {
 
-    /** A person replaces a dead master. */
-    public static final FailoverPolicy NONE = new FailoverPolicy(SemiSync.NONE, List.of(), 0);
+    public static final FailoverPolicy NONE = manual(List.of());
 
-    public FailoverPolicy {
-        never = Watch.sorted(never);
+    /** Who starts a failover, with its number in the log. */
+    public enum Mode {
+        MANUAL(1),
+        AUTOMATIC(2),
+        /** As {@link #MANUAL}, but set by the leader, because the master's commits no longer waited for semi-sync ACKs. */
+        SUSPENDED(3);
+
+        private final int wireId;
+
+        Mode(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
     }
 
-    /** For a cluster with asynchronous replication. */
-    public static FailoverPolicy losing(long mayLoseMillis, List<HostPort> never) {
-        return new FailoverPolicy(new SemiSync(List.of(), 0, mayLoseMillis), never, 0);
+    public FailoverPolicy {
+        noPromote = Monitoring.sorted(noPromote);
+    }
+
+    public static FailoverPolicy manual(List<HostPort> noPromote) {
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, 0, noPromote);
+    }
+
+    /** Automatic failover with semi-synchronous replication. */
+    public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, 0, noPromote);
+    }
+
+    /** Automatic failover with asynchronous replication. */
+    public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
+        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, maxDataLossMillis, noPromote);
     }
 
     public boolean isAutomatic() {
-        return semiSync.needed() > 0 || mayLoseMillis() > 0;
+        return mode == Mode.AUTOMATIC;
     }
 
-    /** Writes of this time before the death of a master may be lost; 0 with semi-synchronous replication, which loses none. */
-    public long mayLoseMillis() {
-        return semiSync.needed() > 0 ? 0 : semiSync.timeoutMillis();
-    }
-
-    /** Whether automatic failover was switched off because the master has no fence any more. */
     public boolean isSuspended() {
-        return !isAutomatic() && lastAt > 0;
+        return mode == Mode.SUSPENDED;
     }
 
-    public FailoverPolicy suspended(long time) {
-        return new FailoverPolicy(SemiSync.NONE, never, time);
-    }
-
-    /** After a failover. */
-    public FailoverPolicy failedOver(long time) {
-        return new FailoverPolicy(semiSync, never, time);
+    public FailoverPolicy suspended() {
+        return new FailoverPolicy(Mode.SUSPENDED, SemiSync.NONE, maxDataLossMillis, noPromote);
     }
 }

@@ -3,13 +3,13 @@ package io.heliograph.command;
 import io.heliograph.net.HostPort;
 
 /**
- * A server of a watched cluster, as it was while the master was healthy. Tells it from an empty server, an old copy, and a server of another
- * cluster that start at the same address later.
+ * Identity and position of a monitored server, recorded while the master was healthy. They distinguish it from whatever appears at the
+ * same address later: an empty server, a restored backup, or a server of another cluster.
  *
- * @param run when its process was started, by its own clock
- * @param starts rises with each start on the same data; 0 if unknown
- * @param timeline of PostgreSQL; 0 for others
- * @param position the transactions that it had; empty if unknown
+ * @param run identifies its process: the start time by the server's own clock
+ * @param starts counts the starts on the same data directory; 0 if unknown
+ * @param timeline the PostgreSQL timeline; 0 for MySQL
+ * @param position its GTID set as text; empty if unknown, or longer than 4,000 characters
  */
 public record KnownServer(HostPort server, String run, int starts, int timeline, String position) {
 

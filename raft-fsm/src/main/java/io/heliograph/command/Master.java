@@ -5,7 +5,7 @@ import io.heliograph.net.HostPort;
 import java.util.List;
 
 /**
- * Master of a database cluster, with the IP addresses that the leader resolved before it appended the command.
+ * Master of a database cluster, with the IP addresses that the proposing node resolved before it appended the command.
  *
  * @param address {@code host:port} of the database server
  * @param ipv4 its IPv4 address, empty if it has none or could not be resolved

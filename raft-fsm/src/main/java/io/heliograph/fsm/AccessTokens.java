@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who may call the HTTP API of every node. Immutable.
+ * The API tokens that are valid on every node. Immutable.
  *
  * @param byName tokens by name
  * @param revoked hashes of revoked tokens that may still be in the tokens file of a node

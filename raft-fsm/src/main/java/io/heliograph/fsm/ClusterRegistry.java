@@ -1,6 +1,6 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Collections;
@@ -27,16 +27,16 @@ public final class ClusterRegistry {
     private static final String MASTER = "master ";
 
     private final NavigableMap<String, RegisteredCluster> byAlias = new ConcurrentSkipListMap<>();
-    /** A few of thousands, which are read ten times a second. */
-    private final NavigableMap<String, RegisteredCluster> watched = new ConcurrentSkipListMap<>();
+    /** A separate index, because the monitors iterate over it ten times a second. */
+    private final NavigableMap<String, RegisteredCluster> monitored = new ConcurrentSkipListMap<>();
 
-    private final NavigableMap<String, RegisteredCluster> tended = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, RegisteredCluster> toReconcile = new ConcurrentSkipListMap<>();
 
     /** Name and master of each cluster, followed by its alias: searching tens of thousands takes too long. */
     private final NavigableSet<String> addresses = new ConcurrentSkipListSet<>();
 
-    /** Aliases of the clusters that watch a server, sorted. Each connection to a database needs them. */
-    private final Map<HostPort, NavigableSet<String>> watchers = new ConcurrentHashMap<>();
+    /** Aliases of the clusters that monitor each server, sorted. Looked up for every database connection. */
+    private final Map<HostPort, NavigableSet<String>> aliasesByServer = new ConcurrentHashMap<>();
 
     private final PartsHash hash = new PartsHash();
 
@@ -101,44 +101,45 @@ public final class ClusterRegistry {
         return byAlias.values();
     }
 
-    /** As {@link #all}, but only the clusters whose servers are observed. */
-    public Collection<RegisteredCluster> watched() {
-        return watched.values();
+    /** As {@link #all}, but only the clusters that are monitored. */
+    public Collection<RegisteredCluster> monitored() {
+        return monitored.values();
     }
 
-    /** Returns the clusters that watch this server, sorted by alias. */
-    public Stream<RegisteredCluster> watching(HostPort server) {
-        return watchers.getOrDefault(server, Collections.emptyNavigableSet()).stream()
+    /** Returns the clusters that monitor this server, sorted by alias. */
+    public Stream<RegisteredCluster> monitoring(HostPort server) {
+        return aliasesByServer.getOrDefault(server, Collections.emptyNavigableSet()).stream()
                 .flatMap(alias -> get(alias).stream())
                 .filter(cluster -> serversOf(cluster).contains(server));
     }
 
     private static List<HostPort> serversOf(@Nullable RegisteredCluster cluster) {
-        Watch watch = cluster == null ? null : cluster.watchOrNull();
-        return watch == null ? List.of() : watch.servers();
+        Monitoring monitoring = cluster == null ? null : cluster.monitoringOrNull();
+        return monitoring == null ? List.of() : monitoring.servers();
     }
 
-    /** Readers find a server that stays at any moment: otherwise, a node would have no login for it. */
-    private void updateWatchers(String alias, List<HostPort> before, List<HostPort> after) {
+    /** Adds before it removes, so that a concurrent reader always finds a server that stays; it needs that for the login. */
+    private void updateServerIndex(String alias, List<HostPort> before, List<HostPort> after) {
         if (before.equals(after)) {
             return;
         }
-        after.forEach(server -> watchers.computeIfAbsent(server, unused -> new ConcurrentSkipListSet<>())
+        after.forEach(server -> aliasesByServer
+                .computeIfAbsent(server, unused -> new ConcurrentSkipListSet<>())
                 .add(alias));
         before.stream()
                 .filter(server -> !after.contains(server))
-                .forEach(server -> watchers.computeIfPresent(server, (unused, aliases) -> {
+                .forEach(server -> aliasesByServer.computeIfPresent(server, (unused, aliases) -> {
                     aliases.remove(alias);
                     return aliases.isEmpty() ? null : aliases;
                 }));
     }
 
-    /** As {@link #all}, but only the clusters whose master moves, or that Heliograph keeps alive by itself. */
-    public Collection<RegisteredCluster> tended() {
-        return tended.values();
+    /** As {@link #all}, but only those for which {@link RegisteredCluster#needsReconciling} is true. */
+    public Collection<RegisteredCluster> toReconcile() {
+        return toReconcile.values();
     }
 
-    /** Changes with any cluster. */
+    /** Returns a hash over all clusters. */
     long hash() {
         return hash.value();
     }
@@ -155,7 +156,7 @@ public final class ClusterRegistry {
                         key(MASTER, cluster.master().address(), cluster.alias()));
     }
 
-    /** Updates the addresses, the hash and the watchers. */
+    /** Updates the hash and the indexes by address. */
     private void updateIndexes(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
         List<String> former = addressesOf(before);
         List<String> current = addressesOf(after);
@@ -175,13 +176,13 @@ public final class ClusterRegistry {
         if (after != null) {
             hash.add(part(after));
         }
-        updateWatchers(alias, serversOf(before), serversOf(after));
+        updateServerIndex(alias, serversOf(before), serversOf(after));
     }
 
     void put(RegisteredCluster cluster) {
         updateIndexes(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
-        putIf(cluster.watch().isPresent(), watched, cluster);
-        putIf(cluster.isTended(), tended, cluster);
+        putIf(cluster.monitoring().isPresent(), monitored, cluster);
+        putIf(cluster.needsReconciling(), toReconcile, cluster);
     }
 
     private static void putIf(
@@ -195,7 +196,7 @@ public final class ClusterRegistry {
 
     void remove(String alias) {
         updateIndexes(alias, byAlias.remove(alias), null);
-        watched.remove(alias);
-        tended.remove(alias);
+        monitored.remove(alias);
+        toReconcile.remove(alias);
     }
 }

@@ -52,7 +52,9 @@ public sealed interface CommandResult {
         /** There is a token of this name, or there are too many. */
         TOKEN_REFUSED(6),
         /** There is no token of this name. */
-        UNKNOWN_TOKEN(7);
+        UNKNOWN_TOKEN(7),
+        /** The cluster has changed since the command was proposed. */
+        CONCURRENT_CHANGE(8);
 
         private final int wireId;
 

@@ -7,7 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Hash of thousands of parts in any order. Each change costs the same, however many there are.
+ * Order-independent hash of a set of parts, updated incrementally in constant time.
  *
  * <p>Threads: guarded by the lock of the state machine.
  */

@@ -1,11 +1,12 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverWishes;
+import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Move;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
-import io.heliograph.command.Watch;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.Optional;
@@ -19,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param prefix prefix of the keys that publish its master
  * @param revision revision of its write set
  * @param generation the highest generation that came with a master; 0 for none
- * @param watchOrNull its servers, if Heliograph observes them
- * @param policy who replaces a dead master
- * @param moveOrNull the last move of its master, unless the master was changed by others since
- * @param wishes who should become the next master, and when
+ * @param monitoringOrNull its servers; null for an unmonitored cluster
+ * @param policy whether it fails over automatically
+ * @param reparentOrNull the running or last switchover or failover; null if another master was published since
+ * @param restrictions pauses, maintenance and cooldown
  */
 public record RegisteredCluster(
         String alias,
@@ -31,13 +32,18 @@ public record RegisteredCluster(
         Master master,
         Revision revision,
         long generation,
-        @Nullable Watch watchOrNull,
+        @Nullable Monitoring monitoringOrNull,
         FailoverPolicy policy,
-        @Nullable Move moveOrNull,
-        FailoverWishes wishes) {
+        @Nullable Reparent reparentOrNull,
+        FailoverRestrictions restrictions) {
 
-    public Optional<Watch> watch() {
-        return Optional.ofNullable(watchOrNull);
+    public Optional<Monitoring> monitoring() {
+        return Optional.ofNullable(monitoringOrNull);
+    }
+
+    /** Returns what the operator has configured; empty for an unmonitored cluster. */
+    public Optional<ClusterSettings> settings() {
+        return monitoring().map(each -> new ClusterSettings(each.kind(), each.servers(), policy, each.placement()));
     }
 
     /** Returns the head key of its write set. */
@@ -45,24 +51,24 @@ public record RegisteredCluster(
         return prefix + "/" + alias;
     }
 
-    /** Whether no server of the cluster may be made writable now. */
-    public boolean isClosing() {
-        return moveOrNull != null && moveOrNull.phase() == Move.Phase.CLOSING;
+    /** Whether a reparent is in the phase in which no server may be made writable. */
+    public boolean isDemoting() {
+        return reparentOrNull != null && reparentOrNull.phase() == Reparent.Phase.DEMOTING;
     }
 
-    /** Whether its master moves, or servers do not follow it yet. */
-    public boolean isMoving() {
-        return moveOrNull != null && moveOrNull.phase() != Move.Phase.DONE;
+    /** Whether a switchover or failover is running; it ends when all servers have been repointed. */
+    public boolean isReparenting() {
+        return reparentOrNull != null && reparentOrNull.phase() != Reparent.Phase.DONE;
     }
 
-    /** Whether the leader looks after its servers: their master moves, or their acknowledgements protect writes. */
-    public boolean isTended() {
-        return isMoving() || policy.isAutomatic() || policy.isSuspended();
+    /** Whether the leader manages its servers: a reparent is running, or automatic failover is on or suspended. */
+    public boolean needsReconciling() {
+        return isReparenting() || policy.isAutomatic() || policy.isSuspended();
     }
 
-    /** How its writes wait for replicas, as far as Heliograph has to see to that. */
+    /** Returns the semi-sync settings that the leader maintains on the servers. */
     public SemiSync semiSync() {
-        return policy.isSuspended() && moveOrNull != null ? moveOrNull.semiSync() : policy.semiSync();
+        return policy.isSuspended() && reparentOrNull != null ? reparentOrNull.semiSync() : policy.semiSync();
     }
 
     RegisteredCluster withRevision(Revision next) {
@@ -71,21 +77,39 @@ public record RegisteredCluster(
 
     RegisteredCluster withMaster(String nextPrefix, Master next, Revision nextRevision) {
         return new RegisteredCluster(
-                alias, name, nextPrefix, next, nextRevision, generation, watchOrNull, policy, moveOrNull, wishes);
+                alias,
+                name,
+                nextPrefix,
+                next,
+                nextRevision,
+                generation,
+                monitoringOrNull,
+                policy,
+                reparentOrNull,
+                restrictions);
     }
 
     RegisteredCluster withAlias(String next) {
         return new RegisteredCluster(
-                next, name, prefix, master, revision, generation, watchOrNull, policy, moveOrNull, wishes);
+                next,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policy,
+                reparentOrNull,
+                restrictions);
     }
 
     RegisteredCluster withGeneration(long next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, next, watchOrNull, policy, moveOrNull, wishes);
+                alias, name, prefix, master, revision, next, monitoringOrNull, policy, reparentOrNull, restrictions);
     }
 
-    /** Without a watch, no master moves. */
-    public RegisteredCluster withWatch(@Nullable Watch next) {
+    /** Null also drops the policy, the last reparent and all pauses; a cooldown stays. */
+    public RegisteredCluster withMonitoring(@Nullable Monitoring next) {
         return new RegisteredCluster(
                 alias,
                 name,
@@ -95,22 +119,33 @@ public record RegisteredCluster(
                 generation,
                 next,
                 next == null ? FailoverPolicy.NONE : policy,
-                next == null ? null : moveOrNull,
-                next == null ? FailoverWishes.NONE : wishes);
+                next == null ? null : reparentOrNull,
+                next == null
+                        ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil())
+                        : restrictions);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, watchOrNull, next, moveOrNull, wishes);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                next,
+                reparentOrNull,
+                restrictions);
     }
 
-    RegisteredCluster withMove(Move next) {
+    RegisteredCluster withReparent(Reparent next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, watchOrNull, policy, next, wishes);
+                alias, name, prefix, master, revision, generation, monitoringOrNull, policy, next, restrictions);
     }
 
-    RegisteredCluster withWishes(FailoverWishes next) {
+    RegisteredCluster withRestrictions(FailoverRestrictions next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, watchOrNull, policy, moveOrNull, next);
+                alias, name, prefix, master, revision, generation, monitoringOrNull, policy, reparentOrNull, next);
     }
 }

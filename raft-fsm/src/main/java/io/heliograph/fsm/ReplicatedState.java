@@ -15,7 +15,7 @@ public final class ReplicatedState {
 
     private final ClusterRegistry clusters = new ClusterRegistry();
     private final DesiredState desired = new DesiredState(clusters);
-    private final FailoverHistory failovers = new FailoverHistory();
+    private final MasterHistory history = new MasterHistory();
     private volatile AccessTokens tokens = AccessTokens.NONE;
     private volatile long notified;
     private volatile long pausedUntil;
@@ -38,11 +38,11 @@ public final class ReplicatedState {
         return clusters;
     }
 
-    public FailoverHistory failovers() {
-        return failovers;
+    public MasterHistory history() {
+        return history;
     }
 
-    /** Revision of the newest failover that people were told of; 0 for none. */
+    /** Revision of the newest change of master that all receivers of notifications have accepted; 0 for none. */
     public long notified() {
         return notified;
     }
@@ -68,7 +68,7 @@ public final class ReplicatedState {
         tokens = next;
     }
 
-    /** Whether the keys of a cluster are empty, because its master is gone. */
+    /** Whether the keys of a cluster are empty, because its master is dead. */
     public boolean isBlank(RegisteredCluster cluster) {
         return desired.get(cluster.head()).filter(WriteSet::isBlank).isPresent();
     }

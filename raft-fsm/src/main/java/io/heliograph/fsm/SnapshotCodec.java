@@ -3,7 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.BinaryFormat;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Move;
+import io.heliograph.command.Reparent;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.io.ByteArrayInputStream;
@@ -20,9 +20,9 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, cluster name, long
+ * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, group name, long
  * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
- * clusters sorted by alias, failovers oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
+ * clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
  * {@link ReplicatedState#pausedUntil}, and the CRC32C of all this as an int.
  */
 final class SnapshotCodec {
@@ -31,14 +31,14 @@ final class SnapshotCodec {
 
     private static final int CHECKSUM_BYTES = Integer.BYTES;
 
-    private final String cluster;
+    private final String groupName;
     private final int highestLevel;
 
     /**
      * @param highestLevel snapshots of a higher {@link FormatLevel} are rejected
      */
-    SnapshotCodec(String cluster, int highestLevel) {
-        this.cluster = cluster;
+    SnapshotCodec(String groupName, int highestLevel) {
+        this.groupName = groupName;
         this.highestLevel = highestLevel;
     }
 
@@ -48,14 +48,14 @@ final class SnapshotCodec {
         try {
             out.writeInt(MAGIC);
             out.writeInt(state.level());
-            BinaryFormat.writeString(out, cluster);
+            BinaryFormat.writeString(out, groupName);
             out.writeLong(state.epoch());
             out.writeLong(state.lastIndex());
             out.writeBoolean(state.isRestored());
             out.writeLong(state.group());
             writeSets(out, List.copyOf(state.desired().all()));
             writeClusters(out, List.copyOf(state.clusters().all()));
-            writeFailovers(out, state.failovers().all());
+            writeHistory(out, state.history().all());
             writeTokens(out, state.tokens());
             out.writeLong(state.notified());
             out.writeLong(state.pausedUntil());
@@ -71,7 +71,7 @@ final class SnapshotCodec {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         try {
-            BinaryFormat.writeString(out, cluster);
+            BinaryFormat.writeString(out, groupName);
             out.writeInt(state.level());
             out.writeLong(state.epoch());
             out.writeLong(state.lastIndex());
@@ -79,7 +79,7 @@ final class SnapshotCodec {
             out.writeLong(state.group());
             out.writeLong(state.desired().hash());
             out.writeLong(state.clusters().hash());
-            writeFailovers(out, state.failovers().all());
+            writeHistory(out, state.history().all());
             writeTokens(out, state.tokens());
             out.writeLong(state.notified());
             out.writeLong(state.pausedUntil());
@@ -90,7 +90,7 @@ final class SnapshotCodec {
     }
 
     /**
-     * @throws SnapshotException if the snapshot is damaged, of an unknown version or of another cluster
+     * @throws SnapshotException if the snapshot is damaged, of an unknown version or of another group
      */
     ReplicatedState decode(byte[] bytes) {
         if (bytes.length < 3 * Integer.BYTES || ByteBuffer.wrap(bytes).getInt() != MAGIC) {
@@ -116,8 +116,8 @@ final class SnapshotCodec {
 
     private ReplicatedState readBody(DataInputStream in, int level) throws IOException {
         String from = BinaryFormat.readString(in);
-        if (!from.equals(cluster)) {
-            throw new SnapshotException("the snapshot belongs to cluster '" + from + "', not '" + cluster + "'");
+        if (!from.equals(groupName)) {
+            throw new SnapshotException("the snapshot belongs to group '" + from + "', not '" + groupName + "'");
         }
         ReplicatedState state = new ReplicatedState(in.readLong(), in.readLong());
         if (in.readBoolean()) {
@@ -127,7 +127,7 @@ final class SnapshotCodec {
         state.raiseLevel(level);
         readSets(in, state);
         readClusters(in, state);
-        readFailovers(in, state);
+        readHistory(in, state);
         state.setTokens(readTokens(in));
         state.setNotified(in.readLong());
         state.setPausedUntil(in.readLong());
@@ -173,14 +173,14 @@ final class SnapshotCodec {
         BinaryFormat.writeMaster(out, cluster.master());
         out.writeLong(cluster.revision().value());
         out.writeLong(cluster.generation());
-        BinaryFormat.writeWatch(out, cluster.watchOrNull());
+        BinaryFormat.writeMonitoring(out, cluster.monitoringOrNull());
         BinaryFormat.writePolicy(out, cluster.policy());
-        Move move = cluster.moveOrNull();
-        out.writeBoolean(move != null);
-        if (move != null) {
-            BinaryFormat.writeMove(out, move);
+        Reparent reparent = cluster.reparentOrNull();
+        out.writeBoolean(reparent != null);
+        if (reparent != null) {
+            BinaryFormat.writeReparent(out, reparent);
         }
-        BinaryFormat.writeWishes(out, cluster.wishes());
+        BinaryFormat.writeRestrictions(out, cluster.restrictions());
     }
 
     private static void readClusters(DataInputStream in, ReplicatedState state) throws IOException {
@@ -194,17 +194,18 @@ final class SnapshotCodec {
                             BinaryFormat.readMaster(in),
                             new Revision(in.readLong()),
                             in.readLong(),
-                            BinaryFormat.readWatch(in),
+                            BinaryFormat.readMonitoring(in),
                             BinaryFormat.readPolicy(in),
-                            in.readBoolean() ? BinaryFormat.readMove(in) : null,
-                            BinaryFormat.readWishes(in)));
+                            in.readBoolean() ? BinaryFormat.readReparent(in) : null,
+                            BinaryFormat.readRestrictions(in)));
         }
     }
 
-    private static void writeFailovers(DataOutputStream out, List<Failover> failovers) throws IOException {
-        out.writeInt(failovers.size());
-        for (Failover each : failovers) {
+    private static void writeHistory(DataOutputStream out, List<MasterChange> history) throws IOException {
+        out.writeInt(history.size());
+        for (MasterChange each : history) {
             BinaryFormat.writeString(out, each.alias());
+            out.writeByte(each.kind().wireId());
             BinaryFormat.writeHostPort(out, each.from());
             BinaryFormat.writeHostPort(out, each.to());
             BinaryFormat.writeString(out, each.reason());
@@ -214,12 +215,13 @@ final class SnapshotCodec {
         }
     }
 
-    private static void readFailovers(DataInputStream in, ReplicatedState state) throws IOException {
+    private static void readHistory(DataInputStream in, ReplicatedState state) throws IOException {
         int count = in.readInt();
         for (int i = 0; i < count; i++) {
-            state.failovers()
-                    .add(new Failover(
+            state.history()
+                    .add(new MasterChange(
                             BinaryFormat.readString(in),
+                            BinaryFormat.ofWireId(MasterChange.Kind.values(), MasterChange.Kind::wireId, in),
                             BinaryFormat.readHostPort(in),
                             BinaryFormat.readHostPort(in),
                             BinaryFormat.readString(in),

@@ -1,42 +1,43 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
-import io.heliograph.command.Command.BeginMove;
+import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
+import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndMove;
-import io.heliograph.command.Command.ForgetCluster;
-import io.heliograph.command.Command.OpenMaster;
+import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
-import io.heliograph.command.Command.Prefer;
+import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
+import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetObservedMaster;
-import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.UnwatchCluster;
-import io.heliograph.command.Command.WatchCluster;
+import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverWishes;
+import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
-import io.heliograph.command.Move;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.UndecodableCommandException;
-import io.heliograph.command.Watch;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.fsm.CommandResult.Refused;
@@ -78,16 +79,16 @@ public final class StateMachine {
     private final int highestLevel;
     private final SnapshotCodec snapshots;
     private final StateListener listener;
-    private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
     private final StateDigest digest = new StateDigest();
     private volatile ReplicatedState state = new ReplicatedState(ReplicatedState.FIRST_EPOCH, 0);
 
     /**
-     * @param cluster name of the group; snapshots of another one are rejected
+     * @param groupName name of the group; snapshots of another one are rejected
      * @param listener receives every change
      */
-    public StateMachine(String cluster, StateListener listener) {
-        this(cluster, listener, FormatLevel.SUPPORTED.highest());
+    public StateMachine(String groupName, StateListener listener) {
+        this(groupName, listener, FormatLevel.SUPPORTED.highest());
     }
 
     /**
@@ -95,15 +96,15 @@ public final class StateMachine {
      *
      * @param highestLevel the highest {@link FormatLevel} that it accepts in a log or snapshot
      */
-    public StateMachine(String cluster, StateListener listener, int highestLevel) {
+    public StateMachine(String groupName, StateListener listener, int highestLevel) {
         this.highestLevel = highestLevel;
-        this.snapshots = new SnapshotCodec(cluster, highestLevel);
+        this.snapshots = new SnapshotCodec(groupName, highestLevel);
         this.listener = listener;
     }
 
-    /** Calls the watcher after each command and each restored snapshot. It must not block. */
-    public void onChange(Runnable watcher) {
-        watchers.add(watcher);
+    /** Calls the listener after each command and each restored snapshot. It must not block. */
+    public void onChange(Runnable changeListener) {
+        changeListeners.add(changeListener);
     }
 
     /** Returns the current state. {@link #restore} replaces the object. */
@@ -130,7 +131,7 @@ public final class StateMachine {
                 ? decide(now, index, attributed.command(), attributed.by())
                 : decide(now, index, decoded, "");
         now.applied(index);
-        watchers.forEach(Runnable::run);
+        changeListeners.forEach(Runnable::run);
         return ResultCodec.encode(result);
     }
 
@@ -138,19 +139,19 @@ public final class StateMachine {
         return switch (command.type()) {
             case BARRIER -> new Done(Revision.NONE, false, List.of());
             case SET_MASTER -> setMaster(now, index, (SetMaster) command, by);
-            case WATCH_CLUSTER -> watch(now, (WatchCluster) command);
-            case UNWATCH_CLUSTER -> unwatch(now, index, ((UnwatchCluster) command).alias());
+            case ADD_CLUSTER -> addCluster(now, index, ((AddCluster) command).command());
+            case CONFIGURE_CLUSTER -> configure(now, index, (ConfigureCluster) command);
             case SET_KNOWN -> setKnown(now, (SetKnown) command);
-            case SET_OBSERVED_MASTER -> setObservedMaster(now, index, (SetObservedMaster) command);
+            case SET_DETECTED_MASTER -> setDetectedMaster(now, index, (SetDetectedMaster) command);
             case BLANK_MASTER -> blankMaster(now, index, (BlankMaster) command);
-            case BEGIN_MOVE -> beginMove(now, index, (BeginMove) command, by);
-            case OPEN_MASTER -> openMaster(now, index, (OpenMaster) command);
-            case END_MOVE -> endMove(now, (EndMove) command);
-            case SET_POLICY -> setPolicy(now, (SetPolicy) command);
+            case BEGIN_REPARENT -> beginReparent(now, index, (BeginReparent) command, by);
+            case PROMOTE_MASTER -> promoteMaster(now, index, (PromoteMaster) command);
+            case END_REPARENT -> endReparent(now, (EndReparent) command);
+            case ACKNOWLEDGE -> acknowledge(now, (Acknowledge) command);
+            case SUSPEND_FAILOVER -> update(now, ((SuspendFailover) command).alias(), StateMachine::suspend);
             case PAUSE -> pause(now, (Pause) command);
-            case PREFER -> prefer(now, (Prefer) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
-            case FORGET_CLUSTER -> forget(now, index, (ForgetCluster) command);
+            case REMOVE_CLUSTER -> forget(now, index, (RemoveCluster) command);
             case PUT_ENTRY -> putEntry(now, index, (PutEntry) command);
             case DELETE_ENTRY -> deleteEntry(now, index, (DeleteEntry) command);
             case DELETE_CLUSTER -> deleteCluster(now, index, (DeleteCluster) command);
@@ -186,7 +187,7 @@ public final class StateMachine {
                                 + "; its master is " + actual.address(),
                         actual.address());
             }
-            // the call of a tool may be repeated, or come after a person has done the same
+            // a tool may repeat its call, or call after an operator has published the same master
             boolean isDone = generation > 0 && isSame;
             if (!isDone && command.expected() != null && !command.expected().equals(actual.address())) {
                 return new Refused(
@@ -195,54 +196,92 @@ public final class StateMachine {
                                 + command.expected(),
                         actual.address());
             }
-            Optional<Refused> moving = isSame ? Optional.empty() : switching(cluster);
-            if (moving.isPresent()) {
-                return moving.get();
+            Optional<Refused> withReparentId = isSame ? Optional.empty() : rejectDuringSwitchover(cluster);
+            if (withReparentId.isPresent()) {
+                return withReparentId.get();
             }
             if (isSame && !now.isBlank(cluster)) {
                 now.clusters().put(cluster.withGeneration(Math.max(generation, cluster.generation())));
-                List<Entry> entries =
-                        now.desired().get(cluster.head()).map(WriteSet::entries).orElse(List.of());
-                return new Done(cluster.revision(), false, entries);
+                return unchanged(now, cluster);
             }
         }
-        // whoever names another master takes over
-        Move move = known.filter(cluster ->
+        // publishing another master ends a running reparent
+        Reparent reparent = known.filter(cluster ->
                         cluster.master().address().equals(command.master().address()))
-                .map(RegisteredCluster::moveOrNull)
+                .map(RegisteredCluster::reparentOrNull)
                 .orElse(null);
-        return publishNewMaster(now, index, command, known, move, by);
+        return publishNewMaster(now, index, command, known, reparent, MasterChange.Kind.PUBLISHED, by);
     }
 
-    private static CommandResult watch(ReplicatedState now, WatchCluster command) {
+    private static Done unchanged(ReplicatedState now, RegisteredCluster cluster) {
+        return new Done(
+                cluster.revision(),
+                false,
+                now.desired().get(cluster.head()).map(WriteSet::entries).orElse(List.of()));
+    }
+
+    private CommandResult addCluster(ReplicatedState now, long index, SetMaster command) {
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
-        if (known.isEmpty()) {
+        return known.isPresent()
+                ? unchanged(now, known.get())
+                : publishNewMaster(now, index, command, known, null, MasterChange.Kind.PUBLISHED, "");
+    }
+
+    private CommandResult configure(ReplicatedState now, long index, ConfigureCluster command) {
+        RegisteredCluster cluster = now.clusters().get(command.alias()).orElse(null);
+        if (cluster == null) {
             return unknownCluster(command.alias());
         }
-        RegisteredCluster cluster = known.get();
-        List<HostPort> eligible = cluster.watch().map(Watch::eligible).orElse(List.of()).stream()
-                .filter(command.servers()::contains)
-                .toList();
-        Watch next = new Watch(command.kind(), command.servers(), eligible);
-        now.clusters().put(cluster.withWatch(next));
-        return new Done(cluster.revision(), !next.equals(cluster.watchOrNull()), List.of());
-    }
-
-    /** Ends {@link BlankMaster}, too, because nothing else would. */
-    private CommandResult unwatch(ReplicatedState now, long index, String alias) {
-        Optional<RegisteredCluster> known = now.clusters().get(alias);
-        Optional<Refused> rejection = known.map(StateMachine::switching).orElse(Optional.of(unknownCluster(alias)));
-        if (rejection.isPresent()) {
-            return rejection.get();
+        ClusterSettings current = cluster.settings().orElse(null);
+        ClusterSettings next = command.next();
+        if (Objects.equals(current, next)) {
+            return new Done(cluster.revision(), false, List.of());
         }
-        RegisteredCluster cluster = known.get().withWatch(null);
-        now.clusters().put(cluster);
-        return now.isBlank(cluster)
-                ? restore(now, index, cluster)
-                : new Done(cluster.revision(), known.get().watch().isPresent(), List.of());
+        if (!Objects.equals(current, command.expected())
+                || !cluster.master().address().equals(command.master())) {
+            return concurrentChange(command.alias());
+        }
+        Optional<Refused> switchover = rejectDuringSwitchover(cluster);
+        if (switchover.isPresent()) {
+            return switchover.get();
+        }
+        RegisteredCluster configured = next == null
+                ? cluster.withMonitoring(null)
+                : cluster.withMonitoring(monitoring(cluster, next)).withPolicy(next.policy());
+        now.clusters().put(configured);
+        // without monitoring, nothing else would refill blank keys
+        return next == null && now.isBlank(configured)
+                ? restore(now, index, configured)
+                : new Done(cluster.revision(), true, List.of());
     }
 
-    /** Names the master of a cluster with empty keys again. */
+    /** Applies the settings, and keeps the eligibility and identity of the servers that stay. */
+    private static Monitoring monitoring(RegisteredCluster cluster, ClusterSettings settings) {
+        Optional<Monitoring> before = cluster.monitoring().filter(each -> each.kind() == settings.kind());
+        List<HostPort> servers = settings.servers();
+        return new Monitoring(
+                settings.kind(),
+                servers,
+                settings.placement(),
+                before.stream()
+                        .flatMap(each -> each.eligible().stream())
+                        .filter(servers::contains)
+                        .toList(),
+                before.stream()
+                        .flatMap(each -> each.known().stream())
+                        .filter(each -> servers.contains(each.server()))
+                        .toList());
+    }
+
+    private static Refused concurrentChange(String alias) {
+        return new Refused(
+                Reason.CONCURRENT_CHANGE,
+                "the cluster '" + alias + "' changed while this request was being checked; see heliograph cluster show "
+                        + alias + ", then try again",
+                null);
+    }
+
+    /** Refills the blank keys of a cluster with its last master. */
     private Done restore(ReplicatedState now, long index, RegisteredCluster cluster) {
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, cluster.withRevision(Revision.of(now.epoch(), index)), 0, heads);
@@ -250,42 +289,42 @@ public final class StateMachine {
         return new Done(set.revision(), true, set.entries());
     }
 
-    /** The cluster, if it is still watched, has not changed since the observation, and its master is not moving. */
-    private static Optional<RegisteredCluster> observed(ReplicatedState now, String alias, long revision) {
+    /** Returns the cluster if a decision based on {@code revision} is still valid, and no reparent is demoting its master. */
+    private static Optional<RegisteredCluster> stillCurrent(ReplicatedState now, String alias, long revision) {
         return now.clusters()
                 .get(alias)
-                .filter(cluster -> cluster.watch().isPresent()
-                        && !cluster.isClosing()
+                .filter(cluster -> cluster.monitoring().isPresent()
+                        && !cluster.isDemoting()
                         && cluster.revision().value() == revision);
     }
 
     private static CommandResult setKnown(ReplicatedState now, SetKnown command) {
-        Optional<RegisteredCluster> known = observed(now, command.alias(), command.revision());
+        Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
         known.ifPresent(cluster -> {
-            Watch watch = cluster.watch().orElseThrow();
+            Monitoring monitoring = cluster.monitoring().orElseThrow();
             List<HostPort> eligible = command.known().stream()
                     .map(KnownServer::server)
                     .filter(server -> !server.equals(cluster.master().address()))
                     .toList();
-            now.clusters().put(cluster.withWatch(new Watch(watch.kind(), watch.servers(), eligible, command.known())));
+            now.clusters().put(cluster.withMonitoring(monitoring.withKnown(eligible, command.known())));
         });
         return new Done(Revision.NONE, known.isPresent(), List.of());
     }
 
-    private CommandResult setObservedMaster(ReplicatedState now, long index, SetObservedMaster command) {
+    private CommandResult setDetectedMaster(ReplicatedState now, long index, SetDetectedMaster command) {
         SetMaster set = command.command();
-        Optional<RegisteredCluster> known = observed(now, set.alias(), command.revision());
+        Optional<RegisteredCluster> known = stillCurrent(now, set.alias(), command.revision());
         if (known.isEmpty()) {
             return new Done(Revision.NONE, false, List.of());
         }
-        Done published = publishNewMaster(now, index, set, known, null, "");
+        Done published = publishNewMaster(now, index, set, known, null, MasterChange.Kind.DETECTED, "");
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
-        now.clusters().put(next.withWatch(next.watch().orElseThrow().withoutEligible()));
+        now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutEligible()));
         return published;
     }
 
     private CommandResult blankMaster(ReplicatedState now, long index, BlankMaster command) {
-        Optional<RegisteredCluster> known = observed(now, command.alias(), command.revision());
+        Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
         if (known.isEmpty()) {
             return new Done(Revision.NONE, false, List.of());
         }
@@ -300,60 +339,75 @@ public final class StateMachine {
         return new Done(set.revision(), true, set.entries());
     }
 
-    private CommandResult beginMove(ReplicatedState now, long index, BeginMove command, String by) {
-        // a person may begin a failover again that waits
+    private CommandResult beginReparent(ReplicatedState now, long index, BeginReparent command, String by) {
+
         Optional<RegisteredCluster> known = now.clusters()
                 .get(command.alias())
-                .filter(cluster -> cluster.watch().isPresent()
-                        && cluster.revision().value() == command.revision()
-                        && switching(cluster).isEmpty());
+                .filter(cluster ->
+                        cluster.monitoring().isPresent() && cluster.revision().value() == command.revision());
         if (known.isEmpty()) {
-            return new Refused(
-                    Reason.UNEXPECTED_MASTER,
-                    "the cluster '" + command.alias() + "' has just changed; see heliograph cluster show",
-                    null);
+            return concurrentChange(command.alias());
         }
-        RegisteredCluster cluster =
-                known.get().withMove(command.move().begun(index, by, known.get().moveOrNull()));
+        // a blocked failover may be started again, but a switchover must end first
+        Optional<Refused> switchover = rejectDuringSwitchover(known.get());
+        if (switchover.isPresent()) {
+            return switchover.get();
+        }
+        RegisteredCluster cluster = known.get()
+                .withReparent(command.reparent().begun(index, by, known.get().reparentOrNull()));
         now.clusters().put(cluster);
-        return command.move().isFailover()
+        return command.reparent().isFailover()
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
 
-    private CommandResult openMaster(ReplicatedState now, long index, OpenMaster command) {
+    private CommandResult promoteMaster(ReplicatedState now, long index, PromoteMaster command) {
         SetMaster set = command.command();
         Optional<RegisteredCluster> known =
-                moving(now, set.alias(), command.move()).filter(RegisteredCluster::isClosing);
+                withReparentId(now, set.alias(), command.reparent()).filter(RegisteredCluster::isDemoting);
         if (known.isEmpty()) {
             return new Done(Revision.NONE, false, List.of());
         }
-        Move next = Objects.requireNonNull(known.get().moveOrNull())
-                .opening(set.master().address(), set.reason());
+        Reparent next = Objects.requireNonNull(known.get().reparentOrNull())
+                .promoting(set.master().address(), set.reason());
         boolean isPublished =
                 set.master().address().equals(known.get().master().address()) && !now.isBlank(known.get());
         if (!isPublished) {
-            boolean isCounted = next.kind() == Move.Kind.AUTOMATIC && !next.to().equals(next.from());
+            boolean startsCooldown = next.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                    && !next.to().equals(next.from());
+            long cooldownUntil = set.decidedAt() + FailoverRestrictions.COOLDOWN_MILLIS;
             return publishNewMaster(
                     now,
                     index,
                     set,
-                    known.map(cluster ->
-                            isCounted ? cluster.withPolicy(cluster.policy().failedOver(set.decidedAt())) : cluster),
+                    known.map(cluster -> startsCooldown
+                            ? cluster.withRestrictions(cluster.restrictions().withCooldownUntil(cooldownUntil))
+                            : cluster),
                     next,
+                    next.isFailover() ? MasterChange.Kind.FAILOVER : MasterChange.Kind.SWITCHOVER,
                     next.by());
         }
-        now.clusters().put(known.get().withMove(next));
+        now.clusters().put(known.get().withReparent(next));
         return new Done(known.get().revision(), true, List.of());
     }
 
-    private static CommandResult setPolicy(ReplicatedState now, SetPolicy command) {
-        Optional<RegisteredCluster> known = watched(now, command.alias());
-        if (known.isEmpty()) {
-            return unknownCluster(command.alias());
-        }
-        now.clusters().put(known.get().withPolicy(command.policy()));
-        return new Done(known.get().revision(), !known.get().policy().equals(command.policy()), List.of());
+    private static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
+        return update(now, command.alias(), cluster -> {
+            if (command.server() == null) {
+                return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(0));
+            }
+            Monitoring monitoring = cluster.monitoring().orElseThrow();
+            List<KnownServer> others = monitoring.known().stream()
+                    .filter(each -> !each.server().equals(command.server()))
+                    .toList();
+            return cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
+        });
+    }
+
+    private static RegisteredCluster suspend(RegisteredCluster cluster) {
+        return cluster.policy().isAutomatic()
+                ? cluster.withPolicy(cluster.policy().suspended())
+                : cluster;
     }
 
     private static CommandResult pause(ReplicatedState now, Pause command) {
@@ -361,56 +415,52 @@ public final class StateMachine {
             now.setPausedUntil(command.until() > command.decidedAt() ? command.until() : 0);
             return new Done(Revision.NONE, true, List.of());
         }
-        return wish(
+        FailoverRestrictions.Pause pause =
+                new FailoverRestrictions.Pause(command.server(), command.until(), command.reason());
+        return update(
                 now,
                 command.alias(),
-                wishes ->
-                        wishes.with(new FailoverWishes.Pause(command.server(), command.until()), command.decidedAt()));
+                cluster -> cluster.withRestrictions(cluster.restrictions().with(pause, command.decidedAt())));
     }
 
-    private static CommandResult prefer(ReplicatedState now, Prefer command) {
-        return wish(now, command.alias(), wishes -> wishes.with(command.preferred(), command.isLocal()));
-    }
-
-    private static CommandResult wish(ReplicatedState now, String alias, UnaryOperator<FailoverWishes> change) {
-        Optional<RegisteredCluster> known = watched(now, alias);
+    /** Changes a monitored cluster without publishing anything. */
+    private static CommandResult update(ReplicatedState now, String alias, UnaryOperator<RegisteredCluster> change) {
+        Optional<RegisteredCluster> known =
+                now.clusters().get(alias).filter(cluster -> cluster.monitoring().isPresent());
         if (known.isEmpty()) {
             return unknownCluster(alias);
         }
-        FailoverWishes next = change.apply(known.get().wishes());
-        now.clusters().put(known.get().withWishes(next));
-        return new Done(known.get().revision(), !known.get().wishes().equals(next), List.of());
+        RegisteredCluster next = change.apply(known.get());
+        now.clusters().put(next);
+        return new Done(next.revision(), !next.equals(known.get()), List.of());
     }
 
-    private static Optional<RegisteredCluster> watched(ReplicatedState now, String alias) {
-        return now.clusters().get(alias).filter(cluster -> cluster.watch().isPresent());
-    }
-
-    private static CommandResult endMove(ReplicatedState now, EndMove command) {
-        Optional<RegisteredCluster> known = moving(now, command.alias(), command.move())
-                .filter(cluster -> Objects.requireNonNull(cluster.moveOrNull()).phase() == Move.Phase.OPENING);
+    private static CommandResult endReparent(ReplicatedState now, EndReparent command) {
+        Optional<RegisteredCluster> known = withReparentId(now, command.alias(), command.reparent())
+                .filter(cluster ->
+                        Objects.requireNonNull(cluster.reparentOrNull()).phase() == Reparent.Phase.PROMOTING);
         known.ifPresent(cluster -> now.clusters()
-                .put(cluster.withMove(
-                        Objects.requireNonNull(cluster.moveOrNull()).done(command.differing()))));
+                .put(cluster.withReparent(
+                        Objects.requireNonNull(cluster.reparentOrNull()).done(command.errantServers()))));
         return new Done(Revision.NONE, known.isPresent(), List.of());
     }
 
-    /** Rejects changes that would leave the old master closed while a planned switch waits. That ends within seconds. */
-    private static Optional<Refused> switching(RegisteredCluster cluster) {
-        return Optional.ofNullable(cluster.moveOrNull())
-                .filter(move -> cluster.isClosing() && !move.isFailover())
-                .map(move -> new Refused(
+    /** Rejects a change during the demotion of a switchover, which would leave the old master read-only. That phase lasts seconds. */
+    private static Optional<Refused> rejectDuringSwitchover(RegisteredCluster cluster) {
+        return Optional.ofNullable(cluster.reparentOrNull())
+                .filter(reparent -> cluster.isDemoting() && !reparent.isFailover())
+                .map(reparent -> new Refused(
                         Reason.UNEXPECTED_MASTER,
-                        "the master of '" + cluster.alias() + "' is moving from " + move.from() + " to " + move.to()
-                                + "; try again in a few seconds",
-                        move.from()));
+                        "a switchover of '" + cluster.alias() + "' is running, from " + reparent.from() + " to "
+                                + reparent.to() + "; try again in a few seconds",
+                        reparent.from()));
     }
 
-    private static Optional<RegisteredCluster> moving(ReplicatedState now, String alias, long id) {
+    private static Optional<RegisteredCluster> withReparentId(ReplicatedState now, String alias, long id) {
         return now.clusters()
                 .get(alias)
-                .filter(cluster ->
-                        cluster.moveOrNull() != null && cluster.moveOrNull().id() == id);
+                .filter(cluster -> cluster.reparentOrNull() != null
+                        && cluster.reparentOrNull().id() == id);
     }
 
     private Done publishNewMaster(
@@ -418,11 +468,12 @@ public final class StateMachine {
             long index,
             SetMaster command,
             Optional<RegisteredCluster> known,
-            @Nullable Move move,
+            @Nullable Reparent reparent,
+            MasterChange.Kind kind,
             String by) {
         Revision revision = Revision.of(now.epoch(), index);
         // false if the same master is published after its keys were blank
-        boolean isFailover = known.filter(
+        boolean isChange = known.filter(
                         old -> !old.master().address().equals(command.master().address()))
                 .isPresent();
         RegisteredCluster next = new RegisteredCluster(
@@ -434,19 +485,20 @@ public final class StateMachine {
                 Math.max(
                         command.generation(),
                         known.map(RegisteredCluster::generation).orElse(0L)),
-                // whom the new master has as replicas must be observed first
-                known.flatMap(RegisteredCluster::watch)
-                        .map(watch -> isFailover ? watch.withoutEligible() : watch)
+                // no server is eligible until the nodes have seen it replicate from the new master
+                known.flatMap(RegisteredCluster::monitoring)
+                        .map(monitoring -> isChange ? monitoring.withoutEligible() : monitoring)
                         .orElse(null),
                 known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
-                move,
-                known.map(RegisteredCluster::wishes).orElse(FailoverWishes.NONE));
+                reparent,
+                known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
-        if (isFailover) {
-            now.failovers()
-                    .add(new Failover(
+        if (isChange) {
+            now.history()
+                    .add(new MasterChange(
                             command.alias(),
+                            kind,
                             known.orElseThrow().master().address(),
                             command.master().address(),
                             command.reason(),
@@ -454,9 +506,9 @@ public final class StateMachine {
                             command.decidedAt(),
                             by));
         }
-        // after adding the failover, because delivery looks it up in the history
+        // after adding the history entry, because delivery looks it up
         listener.changed(heads);
-        if (isFailover) {
+        if (isChange) {
             listener.masterChanged(index);
         }
         return new Done(revision, true, set.entries());
@@ -510,7 +562,7 @@ public final class StateMachine {
     private CommandResult setAlias(ReplicatedState now, long index, SetAlias command) {
         Optional<RegisteredCluster> known = now.clusters().get(command.from());
         Optional<Refused> rejection =
-                known.map(StateMachine::switching).orElse(Optional.of(unknownCluster(command.from())));
+                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.from())));
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -537,10 +589,10 @@ public final class StateMachine {
         return new Done(revision, true, set.entries());
     }
 
-    private CommandResult forget(ReplicatedState now, long index, ForgetCluster command) {
+    private CommandResult forget(ReplicatedState now, long index, RemoveCluster command) {
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
         Optional<Refused> rejection =
-                known.map(StateMachine::switching).orElse(Optional.of(unknownCluster(command.alias())));
+                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.alias())));
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -558,7 +610,7 @@ public final class StateMachine {
     private CommandResult deleteCluster(ReplicatedState now, long index, DeleteCluster command) {
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
         Optional<Refused> rejection =
-                known.map(StateMachine::switching).orElse(Optional.of(unknownCluster(command.alias())));
+                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.alias())));
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -729,7 +781,7 @@ public final class StateMachine {
         Revision revision = Revision.of(next.epoch(), old.lastIndex());
         old.desired().all().forEach(set -> next.desired().put(set.withRevision(revision)));
         old.clusters().all().forEach(each -> next.clusters().put(each.withRevision(revision)));
-        old.failovers().all().forEach(next.failovers()::add);
+        old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
         next.setNotified(old.notified());
         next.setPausedUntil(old.pausedUntil());
@@ -739,13 +791,13 @@ public final class StateMachine {
     /**
      * Replaces the state by that of a snapshot.
      *
-     * @throws SnapshotException if the snapshot is damaged, of an unknown version or of another cluster; the state is
+     * @throws SnapshotException if the snapshot is damaged, of an unknown version or of another group; the state is
      *     unchanged
      */
     public synchronized void restore(byte[] bytes) {
         state = snapshots.decode(bytes);
         listener.restored();
-        watchers.forEach(Runnable::run);
+        changeListeners.forEach(Runnable::run);
     }
 
     /** Returns the last index and a hash of the state as {@code index:hash}, to compare nodes. */

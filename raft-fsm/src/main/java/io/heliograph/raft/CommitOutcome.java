@@ -41,8 +41,8 @@ public sealed interface CommitOutcome {
     /** Why a command was not appended. */
     enum Reason {
         /**
-         * The node is not the leader, is about to step down, or must commit another entry first. Only between nodes: the caller's node
-         * retries.
+         * The node is not the leader, is about to step down, or must commit another entry first. Used only between
+         * nodes: the forwarding node retries.
          */
         RETRY(1),
         /** The command does not fit into one log entry. */
@@ -59,7 +59,7 @@ public sealed interface CommitOutcome {
         }
     }
 
-    /** Returns the outcome as bytes, for the node that sent the request to the leader. */
+    /** Encodes the outcome for the node that forwarded the request to the leader. */
     default byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -80,7 +80,7 @@ public sealed interface CommitOutcome {
         return bytes.toByteArray();
     }
 
-    /** Returns the outcome in the leader's response. One that this version does not know is {@link Unknown}. */
+    /** Decodes the leader's response. An outcome that this version does not support becomes {@link Unknown}. */
     static CommitOutcome decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         int type = in.hasRemaining() ? in.get() : UNKNOWN;

@@ -1,6 +1,6 @@
 package io.heliograph.raft;
 
-/** Ends the process when continuing could make the state of this node differ from the others. */
+/** Terminates the process when continuing could make this node's state diverge from the other members'. */
 public interface FailStop {
 
     /** Exit code: damaged data. */
@@ -16,7 +16,7 @@ public interface FailStop {
     int UNSUPPORTED_FORMAT = 13;
 
     /**
-     * Ends the process at once. Returns only in tests.
+     * Terminates the process immediately. Returns only in tests.
      *
      * @param exitCode one of the constants
      * @param message one line for the operator: what failed, the cause, and what to do

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param raft {@code host:port} of its Raft server; empty if each node takes it from its own configuration, because
  *     nodes may reach each other by different addresses
  * @param http base URL of its HTTP server; empty together with {@code raft}
- * @param voting whether it counts towards the majority; a new member does after it has caught up
- * @param certificatesSince earlier certificates of this id are rejected, because they are of a replaced machine; seconds since
- *     1970
+ * @param voting whether it counts towards the quorum; a new member becomes a voter once it has caught up
+ * @param certificatesSince certificates of this id that were issued earlier are rejected, because they belong to a
+ *     replaced machine; seconds since the Unix epoch
  */
 public record GroupMember(String id, String raft, String http, boolean voting, long certificatesSince) {
 

@@ -32,7 +32,7 @@ public sealed interface MemberChange {
      */
     record Replace(String id, String raft, String http) implements MemberChange {}
 
-    /** Returns the change as bytes, for the leader. */
+    /** Encodes the change, to be forwarded to the leader. */
     default byte[] encode() {
         List<String> fields;
         if (this instanceof Add add) {
@@ -52,7 +52,7 @@ public sealed interface MemberChange {
             case "add 4" -> new Add(fields[1], fields[2], fields[3]);
             case "replace 4" -> new Replace(fields[1], fields[2], fields[3]);
             case "remove 2" -> new Remove(fields[1]);
-            default -> throw new IllegalArgumentException("unknown change of members: " + fields[0]);
+            default -> throw new IllegalArgumentException("unknown membership change: " + fields[0]);
         };
     }
 }

@@ -13,7 +13,7 @@ public record MembershipStatus(State state, String note) {
         JOINING,
         /** Member of the group. */
         MEMBER,
-        /** Removed from the group; its state is old. */
+        /** Removed from the group; its state is stale. */
         REMOVED,
         /** An operator replaced the group by a new one, restored from another node. */
         SUPERSEDED

@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Settings of a node in its Raft group.
  *
- * @param cluster name of the group; nodes of another one are rejected
+ * @param groupName name of the group; nodes of another one are rejected
  * @param self id of this node, a key of {@code members}
  * @param members initial members by node id; later changes are in the log
  * @param listen {@code host:port} to listen on
  * @param directory directory of log, vote and snapshots
  * @param electionTimeout a follower starts an election after one to two timeouts without a heartbeat
  * @param tls certificates for mutual TLS between members; null for plain TCP
- * @param snapshotPartBytes snapshots are sent in parts of this size
+ * @param snapshotPartBytes snapshots are sent in chunks of this many bytes
  */
 public record RaftSettings(
-        String cluster,
+        String groupName,
         String self,
         Map<String, GroupMember> members,
         String listen,
@@ -32,14 +32,14 @@ public record RaftSettings(
     private static final int DEFAULT_PART_BYTES = 1024 * 1024;
 
     public RaftSettings(
-            String cluster,
+            String groupName,
             String self,
             Map<String, GroupMember> members,
             String listen,
             Path directory,
             Duration electionTimeout,
             @Nullable TlsFiles tls) {
-        this(cluster, self, members, listen, directory, electionTimeout, tls, DEFAULT_PART_BYTES);
+        this(groupName, self, members, listen, directory, electionTimeout, tls, DEFAULT_PART_BYTES);
     }
 
     public RaftSettings {
@@ -54,7 +54,7 @@ public record RaftSettings(
         return member.resolved(members.get(member.id()));
     }
 
-    /** Interval between heartbeats of the leader. Followers tolerate the loss of two. */
+    /** Interval between heartbeats: a third of the election timeout, so followers tolerate the loss of two. */
     public Duration heartbeatInterval() {
         return electionTimeout.dividedBy(3);
     }

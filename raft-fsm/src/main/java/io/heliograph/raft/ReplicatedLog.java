@@ -15,13 +15,12 @@ import java.util.function.Function;
 public interface ReplicatedLog extends AutoCloseable {
 
     /**
-     * Appends a command. Works on every node: another node sends the command to the leader, and waits until it has applied the
-     * entry itself. A command that certainly was not appended is sent again until there is a leader that takes it; any other is
-     * never sent twice.
+     * Appends a command. Works on every node: a follower forwards the command to the leader, and waits until it has
+     * applied the entry itself. A command is retried only if it is certain that it was not appended.
      *
-     * @param timeout time to find a leader, and then to wait for a majority; after that, the outcome is
-     *     {@link CommitOutcome.Unknown}
-     * @return always completes normally
+     * @param timeout time to find a leader, and then to wait for a majority; after that, the outcome is {@link
+     *     CommitOutcome.Unknown}
+     * @return the outcome; the future never completes exceptionally
      */
     CompletableFuture<CommitOutcome> append(byte[] command, Duration timeout);
 
@@ -35,13 +34,14 @@ public interface ReplicatedLog extends AutoCloseable {
 
     /**
      * Waits until this node has applied everything that the leader knows to be committed. Appends nothing, unlike
-     * {@link #barrier}; so a leader that lost its majority less than two election timeouts ago still responds.
+     * {@link #barrier}; the read is therefore not linearizable: a leader that lost its quorum less than two election
+     * timeouts ago still responds.
      *
      * @return completes with the leader's commit index; exceptionally without a leader or on timeout
      */
     CompletableFuture<Long> catchUp(Duration timeout);
 
-    /** Returns the Raft state of this node; may be slightly outdated. */
+    /** Returns the Raft state of this node; may be slightly stale. */
     RaftStatus status();
 
     /**
@@ -81,7 +81,7 @@ public interface ReplicatedLog extends AutoCloseable {
         return members().stream().filter(member -> member.id().equals(id)).findFirst();
     }
 
-    /** Returns the leader that this node knows. */
+    /** Returns the leader as last known to this node; empty if there is none. */
     default Optional<GroupMember> leader() {
         return status().leader().flatMap(this::member);
     }
@@ -95,19 +95,21 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletableFuture<CommitOutcome> changeMembers(MemberChange change, Duration timeout);
 
     /**
-     * Registers the handler for the members' requests with this subject.
+     * Registers the handler for requests from members with this subject.
      *
-     * @param handler must not block
+     * @param handler runs on a network thread, and must not block
      */
     void serve(String subject, Function<byte[], CompletableFuture<byte[]>> handler);
 
     /**
      * Sends a request to a member, which may be this node.
      *
-     * @return completes exceptionally without a response in time; with {@link RequestFailedException} if there is no connection, or the
-     *     member responds with an error
+     * @param member id of the member
+     * @param subject selects the handler, see {@link #serve}
+     * @return the response. Completes exceptionally on timeout, or with {@link RequestFailedException} if there is no
+     *     connection or the member responds with an error
      */
-    CompletableFuture<byte[]> ask(String member, String subject, byte[] request, Duration timeout);
+    CompletableFuture<byte[]> send(String member, String subject, byte[] request, Duration timeout);
 
     /** Returns whether this node is a member of its group. */
     MembershipStatus membershipStatus();

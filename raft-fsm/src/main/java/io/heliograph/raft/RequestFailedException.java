@@ -4,8 +4,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member did not get a request, or responded with an error. After any other failure, the member may have carried out the
- * request.
+ * A request was not delivered to a member, or the member responded with an error. After any other failure, the member
+ * may have executed the request.
  */
 public final class RequestFailedException extends IOException {
 

@@ -50,7 +50,7 @@ class CommandCodecTest {
                         "BARRIER=1",
                         "SET_MASTER=2",
                         "SUBMIT_MASTERS=3",
-                        "FORGET_CLUSTER=4",
+                        "REMOVE_CLUSTER=4",
                         "PUT_ENTRY=5",
                         "RAISE_EPOCH=6",
                         "DELETE_ENTRY=7",
@@ -59,20 +59,20 @@ class CommandCodecTest {
                         "SET_ALIAS=10",
                         "BEGIN_GROUP=12",
                         "RAISE_LEVEL=14",
-                        "WATCH_CLUSTER=15",
-                        "UNWATCH_CLUSTER=16",
-                        "SET_OBSERVED_MASTER=18",
+                        "SET_DETECTED_MASTER=18",
                         "BLANK_MASTER=19",
                         "SET_KNOWN=20",
                         "CREATE_TOKEN=21",
                         "REVOKE_TOKEN=22",
                         "RECORD_NOTIFIED=24",
-                        "BEGIN_MOVE=25",
-                        "OPEN_MASTER=26",
-                        "END_MOVE=27",
-                        "SET_POLICY=28",
+                        "BEGIN_REPARENT=25",
+                        "PROMOTE_MASTER=26",
+                        "END_REPARENT=27",
                         "PAUSE=30",
-                        "PREFER=31");
+                        "ADD_CLUSTER=32",
+                        "CONFIGURE_CLUSTER=33",
+                        "ACKNOWLEDGE=34",
+                        "SUSPEND_FAILOVER=35");
     }
 
     static Stream<String> examples() {

@@ -1,32 +1,32 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
-import io.heliograph.command.Command.BeginMove;
+import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
+import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndMove;
-import io.heliograph.command.Command.ForgetCluster;
-import io.heliograph.command.Command.OpenMaster;
+import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
-import io.heliograph.command.Command.Prefer;
+import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
+import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetObservedMaster;
-import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.UnwatchCluster;
-import io.heliograph.command.Command.WatchCluster;
+import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -54,17 +54,17 @@ final class Commands {
             1_700_000_000_000L,
             1_800_000_000_000L);
 
-    private static final Move MOVE = new Move(
+    private static final Reparent REPARENT = new Reparent(
             7,
-            Move.Kind.CONFIRMED,
+            Reparent.Kind.MANUAL_FAILOVER,
             IPV4.address(),
             IPV6.address(),
-            Move.Phase.CLOSING,
+            Reparent.Phase.DEMOTING,
             IPV6.address(),
             List.of(IPV6.address()),
             new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
             List.of(IPV6.address()),
-            List.of(new Move.Sample(1_700_000_000_000L, "0-1:1-9")),
+            List.of(new Reparent.Sample(1_700_000_000_000L, "0-1:1-9")),
             "db1 is off",
             "alice");
 
@@ -82,8 +82,18 @@ final class Commands {
                 new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1, 7));
         examples.put("command-raise-level", new RaiseLevel(2));
         List<HostPort> servers = List.of(IPV4.address(), IPV6.address());
-        examples.put("command-watch-cluster", new WatchCluster("orders", Watch.Kind.POSTGRESQL, servers));
-        examples.put("command-unwatch-cluster", new UnwatchCluster("orders"));
+        examples.put(
+                "command-add-cluster",
+                new AddCluster(new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0)));
+        examples.put(
+                "command-configure-cluster",
+                new ConfigureCluster(
+                        "orders",
+                        IPV4.address(),
+                        new ClusterSettings(Monitoring.Kind.POSTGRESQL, servers),
+                        settings(servers, 5_000)));
+        examples.put("command-acknowledge", new Acknowledge("orders", IPV6.address()));
+        examples.put("command-suspend-failover", new SuspendFailover("orders"));
         examples.put(
                 "command-set-known",
                 new SetKnown(
@@ -91,8 +101,8 @@ final class Commands {
                         1_099_511_627_778L,
                         List.of(new KnownServer(IPV4.address(), "1700000000", 12, 3, "7:1-9"))));
         examples.put(
-                "command-set-observed-master",
-                new SetObservedMaster(
+                "command-set-detected-master",
+                new SetDetectedMaster(
                         new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L, 0),
                         1_099_511_627_778L));
         examples.put("command-blank-master", new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
@@ -100,7 +110,7 @@ final class Commands {
                 "command-submit-masters",
                 new SubmitMasters(
                         "p", List.of(new AliasedMaster("a", IPV4), new AliasedMaster("b", IPV6)), Long.MAX_VALUE));
-        examples.put("command-forget-cluster", new ForgetCluster("orders"));
+        examples.put("command-remove-cluster", new RemoveCluster("orders"));
         examples.put("command-put-entry", new PutEntry(new Entry("feature/x", "on\n")));
         examples.put("command-delete-entry", new DeleteEntry("feature/x"));
         examples.put("command-delete-cluster", new DeleteCluster("größe"));
@@ -112,20 +122,34 @@ final class Commands {
                 "command-revoke-token",
                 new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
         examples.put("command-record-notified", new RecordNotified(1_099_511_627_778L));
-        examples.put("command-begin-move", new BeginMove("orders", 1_099_511_627_778L, MOVE, 1_700_000_000_000L));
         examples.put(
-                "command-open-master",
-                new OpenMaster(
+                "command-begin-reparent",
+                new BeginReparent("orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L));
+        examples.put(
+                "command-promote-master",
+                new PromoteMaster(
                         7, new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0)));
-        examples.put("command-end-move", new EndMove("orders", 7, List.of(IPV6.address())));
+        examples.put("command-end-reparent", new EndReparent("orders", 7, List.of(IPV6.address())));
         examples.put(
-                "command-set-policy",
-                new SetPolicy(
-                        "orders", new FailoverPolicy(MOVE.semiSync(), List.of(IPV6.address()), 1_700_000_000_000L)));
-        examples.put("command-pause", new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L));
-        examples.put("command-prefer", new Prefer("orders", List.of(IPV6.address(), IPV4.address()), true));
-        examples.put("command-attributed", new Attributed("alice, token", new ForgetCluster("orders")));
+                "command-pause",
+                new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
+        examples.put("command-attributed", new Attributed("alice, token", new RemoveCluster("orders")));
         return examples;
+    }
+
+    /** Settings with every field in use. */
+    private static ClusterSettings settings(List<HostPort> servers, long number) {
+        Map<HostPort, String> dataCentres = new HashMap<>();
+        servers.forEach(server -> dataCentres.put(server, "dc" + dataCentres.size()));
+        return new ClusterSettings(
+                Monitoring.Kind.MYSQL,
+                servers,
+                new FailoverPolicy(
+                        FailoverPolicy.Mode.values()[Math.floorMod(number, 3)],
+                        new SemiSync(servers, servers.size(), number),
+                        number,
+                        servers),
+                new Placement(dataCentres, servers, true));
     }
 
     /** Generators by type. A test fails if one is missing. */
@@ -144,22 +168,22 @@ final class Commands {
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> plain() {
         Map<Class<? extends Command>, Arbitrary<? extends Command>> types = new HashMap<>(ofEpochs());
         types.putAll(ofKeys());
-        types.putAll(ofWatches());
+        types.putAll(ofMonitoring());
         types.putAll(ofTokens());
-        types.putAll(ofMoves());
+        types.putAll(ofReparents());
         return types;
     }
 
-    private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMoves() {
-        Arbitrary<Move> moves = Combinators.combine(
+    private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofReparents() {
+        Arbitrary<Reparent> reparents = Combinators.combine(
                         Arbitraries.longs(),
-                        Arbitraries.of(Move.Kind.values()),
+                        Arbitraries.of(Reparent.Kind.values()),
                         addresses(),
                         addresses(),
-                        Arbitraries.of(Move.Phase.values()),
+                        Arbitraries.of(Reparent.Phase.values()),
                         addresses().list().uniqueElements().ofMaxSize(4),
                         text().ofMaxLength(60))
-                .as((number, kind, from, to, phase, servers, text) -> new Move(
+                .as((number, kind, from, to, phase, servers, text) -> new Reparent(
                         number,
                         kind,
                         from,
@@ -170,48 +194,47 @@ final class Commands {
                         new SemiSync(servers, servers.size(), number),
                         servers,
                         servers.stream()
-                                .map(server -> new Move.Sample(number, text))
+                                .map(server -> new Reparent.Sample(number, text))
                                 .toList(),
                         text,
                         text));
         return Map.of(
                 Pause.class,
-                Combinators.combine(names(), addresses().injectNull(0.5), Arbitraries.longs(), Arbitraries.longs())
+                Combinators.combine(
+                                names(),
+                                addresses().injectNull(0.5),
+                                Arbitraries.longs(),
+                                Arbitraries.longs(),
+                                text().ofMaxLength(60))
                         .as(Pause::new),
-                Prefer.class,
-                Combinators.combine(
-                                names(), addresses().list().uniqueElements().ofMaxSize(4), Arbitraries.of(true, false))
-                        .as(Prefer::new),
-                BeginMove.class,
-                Combinators.combine(names(), Arbitraries.longs(), moves, Arbitraries.longs())
-                        .as(BeginMove::new),
-                OpenMaster.class,
-                Combinators.combine(Arbitraries.longs(), setMasters()).as(OpenMaster::new),
-                SetPolicy.class,
-                Combinators.combine(
-                                names(),
-                                Arbitraries.longs(),
-                                addresses().list().uniqueElements().ofMaxSize(4))
-                        .as((alias, number, servers) -> new SetPolicy(
-                                alias,
-                                new FailoverPolicy(new SemiSync(servers, servers.size(), number), servers, number))),
-                EndMove.class,
+                Acknowledge.class,
+                Combinators.combine(names(), addresses().injectNull(0.5)).as(Acknowledge::new),
+                BeginReparent.class,
+                Combinators.combine(names(), Arbitraries.longs(), reparents, Arbitraries.longs())
+                        .as(BeginReparent::new),
+                PromoteMaster.class,
+                Combinators.combine(Arbitraries.longs(), setMasters()).as(PromoteMaster::new),
+                SuspendFailover.class,
+                names().map(SuspendFailover::new),
+                EndReparent.class,
                 Combinators.combine(
                                 names(),
                                 Arbitraries.longs(),
                                 addresses().list().uniqueElements().ofMaxSize(4))
-                        .as(EndMove::new));
+                        .as(EndReparent::new));
     }
 
-    private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofWatches() {
+    private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMonitoring() {
         Arbitrary<List<HostPort>> servers =
                 addresses().list().uniqueElements().ofMinSize(2).ofMaxSize(6);
+        Arbitrary<ClusterSettings> settings = Combinators.combine(servers, Arbitraries.longs())
+                .as(Commands::settings)
+                .injectNull(0.2);
         return Map.of(
-                WatchCluster.class,
-                Combinators.combine(names(), Arbitraries.of(Watch.Kind.values()), servers)
-                        .as(WatchCluster::new),
-                UnwatchCluster.class,
-                names().map(UnwatchCluster::new),
+                AddCluster.class,
+                setMasters().map(AddCluster::new),
+                ConfigureCluster.class,
+                Combinators.combine(names(), addresses(), settings, settings).as(ConfigureCluster::new),
                 SetKnown.class,
                 Combinators.combine(names(), Arbitraries.longs(), addresses(), Arbitraries.integers())
                         .as((alias, revision, server, timeline) -> new SetKnown(
@@ -219,8 +242,8 @@ final class Commands {
                 BlankMaster.class,
                 Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs())
                         .as(BlankMaster::new),
-                SetObservedMaster.class,
-                Combinators.combine(setMasters(), Arbitraries.longs()).as(SetObservedMaster::new));
+                SetDetectedMaster.class,
+                Combinators.combine(setMasters(), Arbitraries.longs()).as(SetDetectedMaster::new));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofTokens() {
@@ -270,8 +293,8 @@ final class Commands {
                 keys().map(DeleteEntry::new),
                 DeleteCluster.class,
                 names().map(DeleteCluster::new),
-                ForgetCluster.class,
-                names().map(ForgetCluster::new),
+                RemoveCluster.class,
+                names().map(RemoveCluster::new),
                 PutEntry.class,
                 Combinators.combine(keys(), text().ofMaxLength(200))
                         .as((key, value) -> new PutEntry(new Entry(key, value))));

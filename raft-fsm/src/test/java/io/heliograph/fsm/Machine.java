@@ -1,9 +1,10 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
-import io.heliograph.command.Command.ForgetCluster;
 import io.heliograph.command.Command.PutEntry;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
@@ -27,6 +28,9 @@ final class Machine implements StateListener {
     static final String PREFIX = "mysql/master";
 
     final List<String> events = new ArrayList<>();
+    /** Log indexes of the changes of master, each of which makes the node take a snapshot. */
+    final List<Long> masterChanges = new ArrayList<>();
+
     final StateMachine machine;
     private long index;
 
@@ -48,6 +52,7 @@ final class Machine implements StateListener {
 
     @Override
     public void masterChanged(long at) {
+        masterChanges.add(at);
         events.add("masterChanged " + at);
     }
 
@@ -70,6 +75,13 @@ final class Machine implements StateListener {
         return apply(setMaster(alias, master, null, true));
     }
 
+    /** Returns a command that replaces the current settings; null stops monitoring. */
+    Command configure(String alias, ClusterSettings next) {
+        RegisteredCluster cluster = machine.state().clusters().get(alias).orElseThrow();
+        return new Command.ConfigureCluster(
+                alias, cluster.master().address(), cluster.settings().orElse(null), next);
+    }
+
     Done done(Command command) {
         return (Done) apply(command);
     }
@@ -87,7 +99,7 @@ final class Machine implements StateListener {
         return new SetMaster(alias, PREFIX, master(master), expectedMaster, register, "because", 1234, generation);
     }
 
-    static SetMaster failover(String alias, String master) {
+    static SetMaster publish(String alias, String master) {
         return setMaster(alias, master, null, false);
     }
 
@@ -99,8 +111,8 @@ final class Machine implements StateListener {
         return new AliasedMaster(alias, new Master(HostPort.parse(address), ipv4, ""));
     }
 
-    static ForgetCluster forget(String alias) {
-        return new ForgetCluster(alias);
+    static RemoveCluster remove(String alias) {
+        return new RemoveCluster(alias);
     }
 
     static PutEntry put(String key, String value) {

@@ -1,26 +1,29 @@
 package io.heliograph.fsm;
 
 import static io.heliograph.fsm.Machine.aliased;
-import static io.heliograph.fsm.Machine.failover;
+import static io.heliograph.fsm.Machine.publish;
 import static io.heliograph.fsm.Machine.put;
 import static io.heliograph.fsm.Machine.submit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Golden;
 import io.heliograph.command.KnownServer;
-import io.heliograph.command.Move;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
-import io.heliograph.command.Watch;
 import io.heliograph.net.HostPort;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -39,11 +42,11 @@ class SnapshotCodecTest {
         m.done(new Command.BeginGroup(1, GROUP));
         m.register("orders", "db1:3306");
         m.register("größe", "[2001:db8::1]:3307");
-        m.done(new Command.Attributed("alice, token", failover("orders", "db2:3306")));
+        m.done(new Command.Attributed("alice, token", publish("orders", "db2:3306")));
         m.done(Machine.setMaster("orders", "db5:3306", null, false, 7));
         m.done(put("feature/x", "on"));
         m.done(submit(aliased("größe", "[2001:db8::1]:3307", "")));
-        m.done(Machine.forget("größe"));
+        m.done(Machine.remove("größe"));
         m.register("billing", "db3:3306");
         m.register("users", "db4:3306");
         m.done(new Command.DeleteCluster("billing"));
@@ -51,7 +54,7 @@ class SnapshotCodecTest {
                 new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
         m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk"), List.of()));
         m.done(new Command.RecordNotified(7));
-        m.done(new Command.Pause("", null, 97, 9));
+        m.done(new Command.Pause("", null, 97, 9, ""));
         beginFailover(m);
         return m;
     }
@@ -59,28 +62,30 @@ class SnapshotCodecTest {
     private static void beginFailover(Machine m) {
         HostPort from = HostPort.parse("db5:3306");
         HostPort replica = HostPort.parse("db6:3306");
-        m.done(new Command.WatchCluster("orders", Watch.Kind.MYSQL, List.of(from, replica)));
+        m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(from, replica))));
         m.done(new Command.SetKnown(
                 "orders", revision(m), List.of(new KnownServer(replica, "1700000000", 12, 0, "0-1:1-9"))));
         SemiSync semiSync = new SemiSync(List.of(replica), 1, 10_000);
-        m.done(new Command.SetPolicy("orders", new FailoverPolicy(semiSync, List.of(from), 3)));
-        m.done(new Command.Prefer("orders", List.of(replica), true));
-        m.done(new Command.Pause("orders", replica, 99, 9));
-        m.done(new Command.Pause("orders", null, 98, 9));
-        Move move = new Move(
+        FailoverPolicy policy = new FailoverPolicy(FailoverPolicy.Mode.AUTOMATIC, semiSync, 5_000, List.of(from));
+        Placement placement = new Placement(Map.of(replica, "dc2", from, "dc1"), List.of(replica), true);
+        m.done(m.configure(
+                "orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(from, replica), policy, placement)));
+        m.done(new Command.Pause("orders", replica, 99, 9, "upgrade"));
+        m.done(new Command.Pause("orders", null, 98, 9, ""));
+        Reparent reparent = new Reparent(
                 0,
-                Move.Kind.AUTOMATIC,
+                Reparent.Kind.AUTOMATIC_FAILOVER,
                 from,
                 from,
-                Move.Phase.CLOSING,
+                Reparent.Phase.DEMOTING,
                 null,
                 List.of(),
                 semiSync,
                 List.of(),
-                List.of(new Move.Sample(1_700_000_000_000L, "0-1:1-9")),
+                List.of(new Reparent.Sample(1_700_000_000_000L, "0-1:1-9")),
                 "db5 is off",
                 "");
-        m.done(new Command.BeginMove("orders", revision(m), move, 8));
+        m.done(new Command.BeginReparent("orders", revision(m), reparent, 8));
     }
 
     private static long revision(Machine m) {
@@ -108,14 +113,14 @@ class SnapshotCodecTest {
         ReplicatedState read = codec.decode(Golden.bytes("snapshot-level-1"));
         ReplicatedState expected = example().machine.state();
         assertThat(read.epoch()).isEqualTo(1);
-        assertThat(read.lastIndex()).isEqualTo(22);
+        assertThat(read.lastIndex()).isEqualTo(21);
         assertThat(read.desired().all())
                 .containsExactlyElementsOf(expected.desired().all());
         assertThat(read.clusters().all())
                 .containsExactlyElementsOf(expected.clusters().all());
-        assertThat(read.failovers().all()).isEqualTo(expected.failovers().all()).hasSize(2);
+        assertThat(read.history().all()).isEqualTo(expected.history().all()).hasSize(2);
         assertThat(read.pausedUntil()).isEqualTo(97);
-        assertThat(read.clusters().get("orders").orElseThrow().isClosing()).isTrue();
+        assertThat(read.clusters().get("orders").orElseThrow().isDemoting()).isTrue();
         assertThat(read.notified()).isEqualTo(7);
         assertThat(read.group()).isEqualTo(GROUP);
         assertThat(read.level()).isEqualTo(FormatLevel.FIRST);
@@ -177,10 +182,10 @@ class SnapshotCodecTest {
     }
 
     @Test
-    void when_a_snapshot_belongs_to_another_cluster_then_the_error_names_both() {
+    void when_a_snapshot_belongs_to_another_group_then_the_error_names_both() {
         assertThatThrownBy(() -> new SnapshotCodec("other", FormatLevel.FIRST).decode(exampleBytes()))
                 .isInstanceOf(SnapshotException.class)
-                .hasMessage("the snapshot belongs to cluster 'test', not 'other'");
+                .hasMessage("the snapshot belongs to group 'test', not 'other'");
     }
 
     @Test

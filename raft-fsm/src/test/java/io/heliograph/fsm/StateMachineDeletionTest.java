@@ -1,7 +1,7 @@
 package io.heliograph.fsm;
 
-import static io.heliograph.fsm.Machine.forget;
 import static io.heliograph.fsm.Machine.put;
+import static io.heliograph.fsm.Machine.remove;
 import static io.heliograph.fsm.Machine.revision;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,7 +56,7 @@ class StateMachineDeletionTest {
         m.register("orders", "db1:3306");
 
         assertThat(m.refused(new DeleteEntry("mysql/master/orders")).reason()).isEqualTo(Reason.KEY_IN_USE);
-        m.done(forget("orders"));
+        m.done(remove("orders"));
         assertThat(m.refused(new DeleteEntry("mysql/master/orders/port")).message())
                 .contains("'mysql/master/orders'");
         assertThat(m.done(new DeleteEntry("mysql/master/orders")).deleted()).hasSize(5);

@@ -8,9 +8,9 @@ import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.ForgetCluster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Master;
@@ -85,7 +85,7 @@ class StateMachinePropertiesTest {
     }
 
     private static Arbitrary<Command> forgets() {
-        return Arbitraries.of(ALIASES).map(ForgetCluster::new);
+        return Arbitraries.of(ALIASES).map(RemoveCluster::new);
     }
 
     private static Arbitrary<Command> deletions() {

@@ -1,9 +1,9 @@
 package io.heliograph.fsm;
 
 import static io.heliograph.fsm.Machine.aliased;
-import static io.heliograph.fsm.Machine.failover;
-import static io.heliograph.fsm.Machine.forget;
+import static io.heliograph.fsm.Machine.publish;
 import static io.heliograph.fsm.Machine.put;
+import static io.heliograph.fsm.Machine.remove;
 import static io.heliograph.fsm.Machine.revision;
 import static io.heliograph.fsm.Machine.setMaster;
 import static io.heliograph.fsm.Machine.submit;
@@ -45,7 +45,7 @@ class StateMachineTest {
                         .entries())
                 .isEqualTo(entries);
         assertThat(m.events).containsExactly("changed mysql/master/orders 7");
-        assertThat(m.machine.state().failovers().all()).isEmpty();
+        assertThat(m.machine.state().history().all()).isEmpty();
     }
 
     @Test
@@ -58,17 +58,17 @@ class StateMachineTest {
         assertThat(again.entries()).hasSize(5);
         assertThat(m.revisionOf("mysql/master/orders")).isEqualTo(revision(1));
         assertThat(m.events).isEmpty();
-        assertThat(m.machine.state().failovers().all()).isEmpty();
+        assertThat(m.machine.state().history().all()).isEmpty();
     }
 
     @Test
-    void when_the_listener_receives_a_failover_then_the_history_contains_it() {
+    void when_the_listener_receives_a_change_of_master_then_the_history_contains_it() {
         AtomicReference<StateMachine> machine = new AtomicReference<>();
         List<Integer> known = new ArrayList<>();
         machine.set(new StateMachine(Machine.CLUSTER, new StateListener() {
             @Override
             public void changed(Collection<String> heads) {
-                known.add(machine.get().state().failovers().all().size());
+                known.add(machine.get().state().history().all().size());
             }
 
             @Override
@@ -89,13 +89,14 @@ class StateMachineTest {
     @Test
     void when_a_master_changes_then_all_entries_the_history_and_the_listener_show_it() {
         m.register("orders", "db1:3306");
-        m.done(failover("orders", "db2:3307"));
+        m.done(publish("orders", "db2:3307"));
         assertThat(m.value("mysql/master/orders")).isEqualTo("db2:3307");
         assertThat(m.value("mysql/master/orders/hostname")).isEqualTo("db2");
         assertThat(m.value("mysql/master/orders/port")).isEqualTo("3307");
-        assertThat(m.machine.state().failovers().all())
-                .containsExactly(new Failover(
+        assertThat(m.machine.state().history().all())
+                .containsExactly(new MasterChange(
                         "orders",
+                        MasterChange.Kind.PUBLISHED,
                         HostPort.parse("db1:3306"),
                         HostPort.parse("db2:3307"),
                         "because",
@@ -109,15 +110,17 @@ class StateMachineTest {
     @Test
     void when_a_command_has_a_caller_then_the_history_names_the_caller() {
         m.register("orders", "db1:3306");
-        Done done = m.done(new Command.Attributed("alice, token", failover("orders", "db2:3307")));
+        Done done = m.done(new Command.Attributed("alice, token", publish("orders", "db2:3307")));
         assertThat(done.revision()).isEqualTo(revision(2));
-        assertThat(m.machine.state().failovers().all()).extracting(Failover::by).containsExactly("alice, token");
+        assertThat(m.machine.state().history().all())
+                .extracting(MasterChange::by)
+                .containsExactly("alice, token");
     }
 
     @Test
     void when_an_alias_changes_then_the_master_is_published_there_and_the_old_keys_stay() {
         m.register("orders", "db1:3306");
-        m.done(failover("orders", "db2:3307"));
+        m.done(publish("orders", "db2:3307"));
         Done done = m.done(new Command.SetAlias("orders", "sales", Machine.PREFIX, 5));
         assertThat(done.revision()).isEqualTo(revision(3));
         assertThat(m.machine.state().clusters().get("orders")).isEmpty();
@@ -127,7 +130,7 @@ class StateMachineTest {
         assertThat(m.value("mysql/master/orders")).isEqualTo("db2:3307");
         assertThat(m.events).endsWith("changed mysql/master/sales 3");
 
-        m.done(failover("sales", "db3:3306"));
+        m.done(publish("sales", "db3:3306"));
         assertThat(m.value("mysql/master/sales")).isEqualTo("db3:3306");
         assertThat(m.value("mysql/master/orders")).isEqualTo("db2:3307");
     }
@@ -152,7 +155,7 @@ class StateMachineTest {
     @Test
     void when_a_master_changes_then_the_cluster_keeps_its_name() {
         m.register("orders", "db1:3306");
-        m.done(failover("orders", "db2:3306"));
+        m.done(publish("orders", "db2:3306"));
         ClusterRegistry clusters = m.machine.state().clusters();
         assertThat(clusters.find("db1:3306").orElseThrow().alias()).isEqualTo("orders");
         assertThat(clusters.find("db2:3306").orElseThrow().alias()).isEqualTo("orders");
@@ -160,9 +163,9 @@ class StateMachineTest {
         assertThat(clusters.find("db2").orElseThrow().alias()).isEqualTo("orders");
         assertThat(clusters.find("db3")).isEmpty();
         assertThat(clusters.find("db3:3306")).isEmpty();
-        m.done(failover("orders", "db3:3306"));
+        m.done(publish("orders", "db3:3306"));
         assertThat(clusters.find("db2")).isEmpty();
-        m.done(Machine.forget("orders"));
+        m.done(Machine.remove("orders"));
         assertThat(clusters.find("db1")).isEmpty();
         assertThat(clusters.find("db3")).isEmpty();
     }
@@ -171,8 +174,8 @@ class StateMachineTest {
     void when_clusters_have_the_same_master_then_the_first_by_alias_is_found() {
         m.register("b", "db2:3306");
         m.register("a", "db1:3306");
-        m.done(failover("b", "db9:3306"));
-        m.done(failover("a", "db9:3306"));
+        m.done(publish("b", "db9:3306"));
+        m.done(publish("a", "db9:3306"));
         assertThat(m.machine.state().clusters().find("db9").orElseThrow().alias())
                 .isEqualTo("a");
         assertThat(m.machine.state().clusters().find("db")).isEmpty();
@@ -182,14 +185,14 @@ class StateMachineTest {
     void when_a_hint_is_the_name_of_one_cluster_and_the_master_of_another_then_the_name_wins() {
         m.register("a", "db1:3306");
         m.register("b", "db2:3306");
-        m.done(failover("a", "db2:3306"));
+        m.done(publish("a", "db2:3306"));
         assertThat(m.machine.state().clusters().find("db2:3306").orElseThrow().alias())
                 .isEqualTo("b");
     }
 
     @Test
-    void when_an_unknown_cluster_fails_over_then_the_command_is_rejected() {
-        Refused refused = m.refused(failover("nosuch", "db1:3306"));
+    void when_a_master_of_an_unknown_cluster_is_published_then_the_command_is_rejected() {
+        Refused refused = m.refused(publish("nosuch", "db1:3306"));
         assertThat(refused.reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
         assertThat(refused.message()).contains("'nosuch'");
         assertThat(m.machine.state().clusters().all()).isEmpty();
@@ -227,7 +230,7 @@ class StateMachineTest {
     }
 
     @Test
-    void when_a_failover_has_an_older_generation_then_it_is_rejected_and_names_the_master() {
+    void when_a_master_has_an_older_generation_then_it_is_rejected_and_names_the_master() {
         m.register("orders", "db1:3306");
         m.done(numbered("db2:3306", 7));
         for (SetMaster late : List.of(numbered("db1:3306", 6), numbered("db1:3306", 7))) {
@@ -240,7 +243,7 @@ class StateMachineTest {
     }
 
     @Test
-    void when_a_failover_with_a_generation_is_repeated_then_nothing_changes() {
+    void when_a_publish_with_a_generation_is_repeated_then_nothing_changes() {
         m.register("orders", "db1:3306");
         SetMaster first = setMaster("orders", "db2:3306", "db1:3306", false, 7);
         Revision revision = m.done(first).revision();
@@ -250,19 +253,19 @@ class StateMachineTest {
     }
 
     @Test
-    void when_a_person_changes_the_master_without_a_generation_then_older_ones_stay_rejected() {
+    void when_an_operator_changes_the_master_without_a_generation_then_older_ones_stay_rejected() {
         m.register("orders", "db1:3306");
         m.done(numbered("db2:3306", 7));
-        m.done(failover("orders", "db3:3306"));
+        m.done(publish("orders", "db3:3306"));
         m.done(submit(aliased("orders", "db3:3306", "")));
         m.done(new Command.RaiseEpoch(9));
         assertThat(m.refused(numbered("db2:3306", 7)).reason()).isEqualTo(Reason.OLD_GENERATION);
     }
 
     @Test
-    void when_a_person_has_published_the_same_master_then_the_call_of_the_tool_still_counts() {
+    void when_an_operator_has_published_the_same_master_then_the_call_of_the_tool_still_counts() {
         m.register("orders", "db1:3306");
-        m.done(failover("orders", "db2:3306"));
+        m.done(publish("orders", "db2:3306"));
         assertThat(m.done(setMaster("orders", "db2:3306", "db1:3306", false, 8)).changed())
                 .isFalse();
         assertThat(m.refused(numbered("db3:3306", 7)).reason()).isEqualTo(Reason.OLD_GENERATION);
@@ -299,14 +302,14 @@ class StateMachineTest {
     @Test
     void when_a_submitted_master_is_outdated_then_the_current_one_is_republished() {
         m.register("a", "db1:3306");
-        m.done(failover("a", "db2:3306"));
+        m.done(publish("a", "db2:3306"));
         Done done = m.done(submit(aliased("a", "db1:3306", "10.9.9.9")));
         assertThat(done.entries().get(0).value()).isEqualTo("db2:3306");
         assertThat(m.value("mysql/master/a")).isEqualTo("db2:3306");
         assertThat(m.value("mysql/master/a/ipv4")).isEqualTo("10.0.0.1");
         assertThat(m.machine.state().clusters().get("a").orElseThrow().revision())
                 .isEqualTo(revision(3));
-        assertThat(m.machine.state().failovers().all()).hasSize(1);
+        assertThat(m.machine.state().history().all()).hasSize(1);
     }
 
     @Test
@@ -317,20 +320,20 @@ class StateMachineTest {
     }
 
     @Test
-    void when_a_cluster_is_forgotten_then_its_keys_stay() {
+    void when_a_cluster_is_removed_then_its_keys_stay() {
         m.register("a", "db1:3306");
         m.events.clear();
-        assertThat(m.done(forget("a")).changed()).isTrue();
+        assertThat(m.done(remove("a")).changed()).isTrue();
         assertThat(m.machine.state().clusters().get("a")).isEmpty();
         assertThat(m.value("mysql/master/a")).isEqualTo("db1:3306");
         assertThat(m.events).isEmpty();
-        assertThat(m.refused(forget("a")).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
+        assertThat(m.refused(remove("a")).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
     }
 
     @Test
-    void when_a_forgotten_cluster_is_registered_again_then_it_has_a_higher_revision_and_a_new_name() {
+    void when_a_removed_cluster_is_registered_again_then_it_has_a_higher_revision_and_a_new_name() {
         m.register("a", "db1:3306");
-        m.done(forget("a"));
+        m.done(remove("a"));
         m.register("a", "db2:3306");
         assertThat(m.revisionOf("mysql/master/a")).isEqualTo(revision(3));
         assertThat(m.machine.state().clusters().get("a").orElseThrow().name()).isEqualTo(HostPort.parse("db2:3306"));
@@ -366,12 +369,12 @@ class StateMachineTest {
     }
 
     @Test
-    void when_there_are_too_many_failovers_then_the_oldest_are_removed() {
+    void when_there_are_too_many_history_entries_then_the_oldest_are_removed() {
         m.register("a", "db0:1");
         for (int port = 2; port <= 1102; port++) {
-            m.done(failover("a", "db0:" + port));
+            m.done(publish("a", "db0:" + port));
         }
-        List<Failover> kept = m.machine.state().failovers().all();
+        List<MasterChange> kept = m.machine.state().history().all();
         assertThat(kept).hasSize(1000);
         assertThat(kept.get(0).to()).isEqualTo(HostPort.parse("db0:103"));
         assertThat(kept.get(999).to()).isEqualTo(HostPort.parse("db0:1102"));
@@ -400,7 +403,7 @@ class StateMachineTest {
     void when_a_barrier_is_applied_or_a_command_rejected_then_only_the_index_changes() {
         String before = hash();
         assertThat(m.applyAt(3, new Barrier())).isEqualTo(new Done(Revision.NONE, false, List.of()));
-        m.applyAt(4, failover("nosuch", "db1:3306"));
+        m.applyAt(4, publish("nosuch", "db1:3306"));
         assertThat(m.machine.state().lastIndex()).isEqualTo(4);
         assertThat(m.machine.digest()).startsWith("4:");
         assertThat(before).isNotEqualTo(hash());

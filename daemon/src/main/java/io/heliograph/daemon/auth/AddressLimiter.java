@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Limits what a client without a credential can cause, for example failed logins: after {@value #MAX_FAILURES} within a
+ * Rate limit for unauthenticated clients, applied for example to failed logins: after {@value #MAX_FAILURES} within a
  * minute, its address must wait for the rest of that minute. An attempt counts as failed from its start, so concurrent
  * attempts cannot exceed the limit. Thread-safe.
  */

@@ -24,10 +24,10 @@ public final class Authenticator {
 
     private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
 
-    /** Cached logins. Password hashes are slow by design, so successful logins are cached. */
+    /** Size of the login cache. Password hashes are slow by design, so successful logins are cached. */
     private static final int MAX_CACHED_LOGINS = 1_000;
 
-    /** Concurrent password checks, waiting ones included. Each blocks an HTTP thread; there are twice as many. */
+    /** Limit for running and waiting password checks. Each blocks an HTTP thread; the pool is twice as large. */
     private static final int MAX_PASSWORD_CHECKS = 32;
 
     /** Compared with when a token name is unknown, so that the response time does not reveal which names exist. */
@@ -35,7 +35,7 @@ public final class Authenticator {
 
     private record CachedLogin(SecretHash hash, Caller caller) {
 
-        /** Whether the token still has the same secret and rights. */
+        /** Whether the token still has the same secret, role and clusters. */
         boolean isValid(Tokens known) {
             return known.token(caller.name())
                     .filter(token -> token.hash().toString().equals(hash.toString()))
@@ -258,7 +258,7 @@ public final class Authenticator {
             mac.init(fingerprintKey);
             return Base64.getEncoder().encodeToString(mac.doFinal(authorization.getBytes(StandardCharsets.UTF_8)));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has HMAC-SHA-256", e);
+            throw new IllegalStateException("every Java runtime provides HMAC-SHA-256", e);
         }
     }
 

@@ -7,7 +7,8 @@ import java.util.List;
  *
  * @param name name of the token or certificate
  * @param method authentication method: {@code token}, {@code basic}, {@code certificate} or {@code open}
- * @param clusters what it may change: aliases, or beginnings of aliases with {@code *}; empty for everything
+ * @param clusters the clusters that the caller may change: aliases, or alias prefixes that end with {@code *}; empty
+ *     for all
  */
 public record Caller(String name, Role role, String method, List<String> clusters) {
 
@@ -15,7 +16,7 @@ public record Caller(String name, Role role, String method, List<String> cluster
         this(name, role, method, List.of());
     }
 
-    /** Whether it may change this cluster. An address can mean another cluster than the one with this alias. */
+    /** Whether the caller may change this alias. An address does not qualify: it may belong to another cluster. */
     public boolean mayChange(String alias) {
         return clusters.isEmpty()
                 || (!alias.contains(":")
@@ -31,7 +32,7 @@ public record Caller(String name, Role role, String method, List<String> cluster
     /** Every caller of a node with authentication disabled. */
     public static final Caller ANONYMOUS_ADMIN = new Caller(ANONYMOUS, Role.ADMIN, "open");
 
-    /** The caller as the failover history shows it; empty without authentication. */
+    /** The caller's name in the history of master changes; empty without authentication. */
     public String nameInHistory() {
         return name.equals(ANONYMOUS) ? "" : name + ", " + method;
     }

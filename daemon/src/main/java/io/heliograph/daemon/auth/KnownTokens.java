@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All callers that this node accepts: those of its tokens file, unless the group has revoked them, and those that the group
- * knows. If both have the same name, the file counts: it must work when nothing else does. Thread-safe.
+ * All callers that this node accepts: those of its tokens file, unless the group has revoked them, and those in the
+ * replicated state. If a name is in both, the file takes precedence, because it must work without a quorum.
+ * Thread-safe.
  */
 public final class KnownTokens implements Supplier<Tokens> {
 
@@ -31,7 +32,7 @@ public final class KnownTokens implements Supplier<Tokens> {
         this.group = group;
     }
 
-    /** Called for each request: new content is always a new object, which is cheaper to compare. */
+    /** Called for each request. Changed content is always a new object, so a comparison by identity suffices. */
     @Override
     @SuppressWarnings("ReferenceEquality")
     public Tokens get() {

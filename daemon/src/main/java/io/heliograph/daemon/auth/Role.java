@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The rights of a caller. */
+/** The privileges of a caller. */
 public enum Role {
     /** Read everything except secrets. */
     READ,
@@ -13,7 +13,7 @@ public enum Role {
     /** Also change members and the epoch, adopt stores, and reload the configuration. */
     ADMIN;
 
-    /** Whether this role has the rights of {@code needed}. */
+    /** Whether this role has all privileges of {@code needed}. */
     public boolean includes(Role needed) {
         return compareTo(needed) >= 0;
     }

@@ -12,8 +12,8 @@ import javax.crypto.spec.PBEKeySpec;
  * The salted hash of a secret.
  *
  * <p>Generated secrets have 256 random bits, so one round of SHA-256 is enough, and fast enough for every request.
- * Passwords chosen by people use PBKDF2 with HMAC-SHA-256 (RFC 8018, section 5.2), which deliberately takes some
- * hundred milliseconds.
+ * User-chosen passwords use PBKDF2 with HMAC-SHA-256 (RFC 8018, section 5.2), which deliberately takes a few hundred
+ * milliseconds.
  */
 public final class SecretHash {
 
@@ -53,7 +53,7 @@ public final class SecretHash {
         return new SecretHash(GENERATED, 1, salt, digest(salt, secret));
     }
 
-    /** The hash of a password chosen by a person. Takes some hundred milliseconds. */
+    /** The hash of a user-chosen password. Takes a few hundred milliseconds. */
     public static SecretHash ofPassword(String password) {
         return ofPassword(password, ROUNDS);
     }
@@ -114,7 +114,7 @@ public final class SecretHash {
             digest.update(salt);
             return digest.digest(secret.getBytes(StandardCharsets.UTF_8));
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("every Java runtime provides SHA-256", e);
         }
     }
 
@@ -125,7 +125,7 @@ public final class SecretHash {
                     .generateSecret(spec)
                     .getEncoded();
         } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java has PBKDF2 with HMAC-SHA-256", e);
+            throw new IllegalStateException("every Java runtime provides PBKDF2 with HMAC-SHA-256", e);
         } finally {
             spec.clearPassword();
         }

@@ -26,7 +26,7 @@ public record Tokens(Map<String, Token> tokens, Map<String, Caller> certificates
      * @param role role of the caller
      * @param hash hash of the secret
      * @param clusters see {@link Caller#clusters}
-     * @param expiresAt in milliseconds since 1970; 0 for never
+     * @param expiresAt expiry time in milliseconds since the Unix epoch; 0 for never
      */
     public record Token(Role role, SecretHash hash, List<String> clusters, long expiresAt) {
         public Token(Role role, SecretHash hash) {

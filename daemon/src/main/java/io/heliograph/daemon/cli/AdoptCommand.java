@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
             "Adopt stores that hold newer revisions of an earlier group.",
             "Raises the epoch of this group above theirs, and rewrites all keys.",
             "Also takes ownership of this node's stores that belong to another group."
-        })
+        },
+        footer = "heliograph adopt --dry-run")
 final class AdoptCommand extends ClientCommand {
 
     private static final String EPOCH = "/v1/epoch";
@@ -37,8 +38,8 @@ final class AdoptCommand extends ClientCommand {
      */
     private record StoreRow(String node, String name, long epoch, boolean isFenced, String owner, String problem) {
 
-        boolean isForeign(String cluster) {
-            return !owner.isEmpty() && !owner.equals(cluster);
+        boolean isForeign(String group) {
+            return !owner.isEmpty() && !owner.equals(group);
         }
     }
 
@@ -46,17 +47,17 @@ final class AdoptCommand extends ClientCommand {
     public Integer call() {
         ApiClient api = api();
         JsonNode response = readEpochs(api);
-        String cluster = response.path("cluster").asText();
+        String group = response.path("group").asText();
         long epoch = response.path("epoch").asLong();
         List<StoreRow> rows = rows(response);
         if (!store.isEmpty() && rows.stream().noneMatch(each -> each.name.equals(store))) {
             throw new CliException(ExitCodes.USAGE, "no node has a store '" + store + "'");
         }
         List<String> foreign = rows.stream()
-                .filter(each -> each.node.isEmpty() && each.isForeign(cluster))
+                .filter(each -> each.node.isEmpty() && each.isForeign(group))
                 .map(StoreRow::name)
                 .toList();
-        long newEpoch = newEpoch(rows, cluster, epoch);
+        long newEpoch = newEpoch(rows, group, epoch);
         if (newEpoch > 0 && !dryRun) {
             // raise the epoch first: otherwise revisions of another group in our epoch would count as ours
             try (Progress progress = progress("raising the epoch to " + newEpoch)) {
@@ -67,7 +68,7 @@ final class AdoptCommand extends ClientCommand {
             adopt(api, foreign);
         }
         if (!printedAsJson(response)) {
-            print(rows, cluster);
+            print(rows, group);
             printChanges(foreign, epoch, newEpoch);
         }
         return ExitCodes.DONE;
@@ -133,12 +134,12 @@ final class AdoptCommand extends ClientCommand {
      * The epoch that this group needs; 0 when the current one is high enough. It must be above that of every store of
      * this group, and of every store to adopt.
      */
-    private static long newEpoch(List<StoreRow> stores, String cluster, long epoch) {
+    private static long newEpoch(List<StoreRow> stores, String group, long epoch) {
         long highest = 0;
         boolean isTooLow = false;
         for (StoreRow row : stores) {
-            boolean isToAdopt = row.node.isEmpty() && row.isForeign(cluster);
-            if (isToAdopt || !row.isForeign(cluster)) {
+            boolean isToAdopt = row.node.isEmpty() && row.isForeign(group);
+            if (isToAdopt || !row.isForeign(group)) {
                 highest = Math.max(highest, row.epoch);
                 isTooLow |= row.epoch > epoch || row.isFenced || (isToAdopt && row.epoch == epoch);
             }
@@ -146,7 +147,7 @@ final class AdoptCommand extends ClientCommand {
         return isTooLow ? Math.max(highest, epoch) + 1 : 0;
     }
 
-    private void print(List<StoreRow> stores, String cluster) {
+    private void print(List<StoreRow> stores, String group) {
         Table table = new Table(List.of("NODE", "STORE", "EPOCH", "NOTE"));
         for (StoreRow row : stores) {
             boolean isRead = row.problem.isEmpty();
@@ -154,13 +155,13 @@ final class AdoptCommand extends ClientCommand {
                     row.node.isEmpty() ? "(this node)" : row.node,
                     row.name,
                     isRead ? Long.toString(row.epoch) : "-",
-                    isRead ? note(row, cluster) : "cannot be read: " + row.problem);
+                    isRead ? note(row, group) : "cannot be read: " + row.problem);
         }
         print(table);
     }
 
-    private static String note(StoreRow row, String cluster) {
-        if (row.isForeign(cluster)) {
+    private static String note(StoreRow row, String group) {
+        if (row.isForeign(group)) {
             String hint = row.node.isEmpty() ? "" : "; to adopt it, run this command with the endpoint of " + row.node;
             return "belongs to group '" + row.owner + "'" + hint;
         }

@@ -14,9 +14,11 @@ import picocli.CommandLine.Mixin;
 /** {@code heliograph bootstrap}. */
 @Command(
         name = "bootstrap",
-        description =
-                "Create a new group. Run this once, on one node, while its server is stopped. The other members join"
-                        + " the group when they start.")
+        description = {
+            "Create a new Raft group.",
+            "Run this once, on one node, while its server is stopped. The other members join the group when they start."
+        },
+        footer = "heliograph bootstrap --config /etc/heliograph/heliograph.yaml")
 final class BootstrapCommand extends CliCommand {
 
     @Mixin
@@ -35,10 +37,10 @@ final class BootstrapCommand extends CliCommand {
         TreeSet<String> others = new TreeSet<>(configuration.raft().members().keySet());
         others.remove(node);
         if (!printedAsJson(ApiClient.object()
-                .put("cluster", configuration.cluster())
+                .put("group", configuration.group())
                 .put("node", node)
                 .set("notChecked", ApiClient.texts(notChecked)))) {
-            printLine("group " + configuration.cluster() + " created on " + node);
+            printLine("group " + configuration.group() + " created on " + node);
             if (!notChecked.isEmpty()) {
                 printLine("not checked for an existing group, because they did not respond: "
                         + String.join(", ", notChecked));

@@ -10,7 +10,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code heliograph check-config}. */
-@Command(name = "check-config", description = "Check a configuration file. The server may be running.")
+@Command(
+        name = "check-config",
+        description = "Check a configuration file. The server may be running.",
+        footer = "heliograph check-config --config dc1/heliograph.yaml")
 final class CheckConfigCommand extends CliCommand {
 
     @Mixin
@@ -22,14 +25,14 @@ final class CheckConfigCommand extends CliCommand {
         ObjectNode summary = ApiClient.object()
                 .put("file", config.file.toString())
                 .put("node", configuration.node().id())
-                .put("cluster", configuration.cluster())
+                .put("group", configuration.group())
                 .put("members", configuration.raft().members().size())
                 .put("stores", configuration.stores().size());
         List<String> warnings = SecurityWarnings.of(configuration);
         summary.set("warnings", ApiClient.texts(warnings));
         if (!printedAsJson(summary)) {
-            printLine(config.file + ": valid; node " + configuration.node().id() + " of cluster "
-                    + configuration.cluster() + ", "
+            printLine(config.file + ": valid; node " + configuration.node().id() + " of group "
+                    + configuration.group() + ", "
                     + configuration.raft().members().size() + " members, "
                     + configuration.stores().size() + " stores besides the internal one");
             warnings.forEach(this::printLine);

@@ -9,7 +9,10 @@ import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -17,6 +20,18 @@ import picocli.CommandLine.Spec;
 
 /** Base class of commands that print text or JSON. */
 abstract class CliCommand implements Callable<Integer> {
+
+    private static final Pattern FIELD = Pattern.compile("the field ([a-zA-Z]+)");
+
+    /** Options whose name is not that of their request field in kebab case. */
+    private static final Map<String, String> OPTION_OF_FIELD = Map.of(
+            "servers", "server",
+            "addServers", "server",
+            "dataCentres", "server",
+            "removeServers", "remove-server",
+            "monitor", "no-monitor",
+            "clusters", "cluster",
+            "to", "node");
 
     enum Output {
         text,
@@ -107,6 +122,29 @@ abstract class CliCommand implements Callable<Integer> {
     /** Prints a line that may contain unsafe text, for example from a server. */
     void printLine(String line) {
         console().printLine(line);
+    }
+
+    /** Prints the {@code warnings} of a response to standard error. */
+    void printWarnings(JsonNode response) {
+        response.path("warnings")
+                .forEach(warning -> console().printNote("warning: " + withOptionNames(warning.asText())));
+    }
+
+    /** Replaces each "the field maxDataLoss" in a message of the server with this command's option or parameter for that field. */
+    String withOptionNames(String message) {
+        return FIELD.matcher(message).replaceAll(match -> {
+            String field = match.group(1);
+            String name = OPTION_OF_FIELD.getOrDefault(
+                    field, field.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT));
+            String label = name.toUpperCase(Locale.ROOT);
+            if (spec().findOption("--" + name) != null) {
+                return "--" + name;
+            }
+            return spec().positionalParameters().stream()
+                            .anyMatch(each -> each.paramLabel().equals(label))
+                    ? label
+                    : match.group();
+        });
     }
 
     void print(Table table) {

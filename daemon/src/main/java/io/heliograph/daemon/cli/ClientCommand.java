@@ -27,6 +27,9 @@ abstract class ClientCommand extends CliCommand {
     private static final String DEFAULT_ENDPOINT = "http://127.0.0.1:3000";
     private static final String ENDPOINTS_VARIABLE = "HELIOGRAPH_ENDPOINTS";
 
+    /** Help text of the parameter ALIAS. */
+    static final String ALIAS = "Name of the cluster, as in its keys.";
+
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
 
     @Option(
@@ -35,7 +38,8 @@ abstract class ClientCommand extends CliCommand {
             split = ",",
             description = {
                 "URL of a node; several (repeat the option, or use commas) are tried in turn; default: $"
-                        + ENDPOINTS_VARIABLE + ", then cli.yaml, then " + DEFAULT_ENDPOINT
+                        + ENDPOINTS_VARIABLE + ", then cli.yaml, then",
+                DEFAULT_ENDPOINT
             })
     @Nullable
     List<String> endpoints;

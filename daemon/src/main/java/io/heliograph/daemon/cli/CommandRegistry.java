@@ -9,28 +9,22 @@ import java.util.List;
  */
 final class CommandRegistry {
 
+    /** A section of {@code heliograph --help}. */
+    record Task(String heading, List<String> commands) {}
+
+    static final List<Task> TASKS = List.of(
+            new Task("Publish masters", List.of("cluster", "publish", "submit", "history", "kv")),
+            new Task(
+                    "Switch over and fail over",
+                    List.of("switchover", "failover", "acknowledge", "pause", "maintenance", "resume")),
+            new Task(
+                    "Operate the Raft group",
+                    List.of("status", "leader", "member", "snapshot", "adopt", "token", "notify")),
+            new Task("Set up", List.of("init", "bootstrap", "server", "check-config", "import-config", "completion")));
+
     /** All commands, in the order of the help text. */
-    static final List<String> NAMES = List.of(
-            "init",
-            "bootstrap",
-            "server",
-            "status",
-            "leader",
-            "member",
-            "adopt",
-            "cluster",
-            "failover",
-            "failovers",
-            "pause",
-            "maintenance",
-            "notify",
-            "submit",
-            "kv",
-            "snapshot",
-            "token",
-            "check-config",
-            "import-config",
-            "completion");
+    static final List<String> NAMES =
+            TASKS.stream().flatMap(task -> task.commands().stream()).toList();
 
     private CommandRegistry() {}
 
@@ -55,10 +49,14 @@ final class CommandRegistry {
             case "member" -> new MemberCommand();
             case "adopt" -> new AdoptCommand();
             case "cluster" -> new ClusterCommand();
-            case "failover" -> new FailoverCommand();
-            case "failovers" -> new FailoversCommand();
-            case "pause" -> new PauseCommand();
+            case "publish" -> new PublishCommand();
+            case "switchover" -> new ReparentCommand.Switchover();
+            case "failover" -> new ReparentCommand.Failover();
+            case "acknowledge" -> new AcknowledgeCommand();
+            case "history" -> new HistoryCommand();
+            case "pause" -> new PauseCommand.Pause();
             case "maintenance" -> new PauseCommand.Maintenance();
+            case "resume" -> new PauseCommand.Resume();
             case "notify" -> new NotifyCommand();
             case "submit" -> new SubmitCommand();
             case "kv" -> new KvCommand();

@@ -8,7 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code heliograph completion}. */
-@Command(name = "completion", description = "Print a shell completion script: source <(heliograph completion bash)")
+@Command(
+        name = "completion",
+        description = {"Print a shell completion script.", "Load it with: source <(heliograph completion bash)"},
+        footer = "heliograph completion bash")
 final class CompletionCommand extends CliCommand {
 
     enum Shell {

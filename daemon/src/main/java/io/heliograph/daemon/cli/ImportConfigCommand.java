@@ -25,7 +25,8 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph import-config}. */
 @Command(
         name = "import-config",
-        description = "Convert an orchestrator.conf.json, and list the settings that could not be converted.")
+        description = {"Convert an orchestrator.conf.json.", "Lists the settings that could not be converted."},
+        footer = "heliograph import-config /etc/orchestrator.conf.json --to heliograph.yaml")
 final class ImportConfigCommand extends CliCommand {
 
     @Parameters(paramLabel = "FILE", description = "The orchestrator.conf.json.")
@@ -41,10 +42,10 @@ final class ImportConfigCommand extends CliCommand {
     Path to;
 
     @Option(
-            names = "--cluster",
+            names = "--group",
             paramLabel = "NAME",
             description = "Name of the Heliograph group, the same on every node; default: ${DEFAULT-VALUE}")
-    String cluster = "masters";
+    String group = "masters";
 
     @Override
     public Integer call() {
@@ -77,7 +78,7 @@ final class ImportConfigCommand extends CliCommand {
 
     private OrchestratorImport.Result read() {
         try {
-            return OrchestratorImport.run(file.toString(), Files.readString(file), cluster);
+            return OrchestratorImport.run(file.toString(), Files.readString(file), group);
         } catch (ConfigurationException e) {
             throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
         } catch (NoSuchFileException e) {

@@ -19,14 +19,21 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph init}. */
 @Command(
         name = "init",
-        description = "Create all files of a secure group: certificates, tokens, and one configuration for each node."
-                + " Creates only what is missing. To add a node, repeat the command with all nodes and the new one.")
+        description = {
+            "Create the certificates, tokens and node configurations of a group.",
+            "Creates only what is missing. To add a node, repeat the command with all nodes and the new one."
+        },
+        footer = "heliograph init --group production dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
 final class InitCommand extends CliCommand {
 
     private static final String INSTALL = "sudo install -o heliograph -g heliograph -m 0600 %s/* /etc/heliograph/";
 
-    @Option(names = "--cluster", required = true, paramLabel = "NAME", description = "Name of the group.")
-    String cluster = "";
+    @Option(
+            names = "--group",
+            required = true,
+            paramLabel = "NAME",
+            description = "Name of the Raft group, which serves all database clusters.")
+    String group = "";
 
     @Option(
             names = "--directory",
@@ -53,11 +60,11 @@ final class InitCommand extends CliCommand {
 
     @Override
     public Integer call() {
-        Path target = directory == null ? Path.of(cluster) : directory;
+        Path target = directory == null ? Path.of(group) : directory;
         Deployment deployment;
         List<Node> created;
         try {
-            deployment = Deployment.of(cluster, nodes, dataDir);
+            deployment = Deployment.of(group, nodes, dataDir);
             created = deployment.write(target, renew);
         } catch (IllegalArgumentException | ConfigurationException e) {
             throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));

@@ -16,6 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "kv",
         description = "Read, write and delete plain entries.",
+        footer = "heliograph kv list mysql/master",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {KvCommand.Get.class, KvCommand.Put.class, KvCommand.Delete.class, KvCommand.ListAll.class})
 final class KvCommand {
@@ -26,14 +27,17 @@ final class KvCommand {
     }
 
     /** {@code heliograph kv get}. */
-    @Command(name = "get", description = "Print the value of a key. On a terminal, control characters are replaced.")
+    @Command(
+            name = "get",
+            description = "Print the value of a key. On a terminal, control characters are replaced.",
+            footer = "heliograph kv get mysql/master/orders")
     static final class Get extends ClientCommand {
-        @Parameters(paramLabel = "KEY")
+        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
         String key = "";
 
         @Option(
                 names = "--consistent",
-                description = "Wait until the node knows all committed changes; fails without a quorum.")
+                description = "Wait until the node has applied all committed changes; fails without a quorum.")
         boolean consistent;
 
         @Override
@@ -49,12 +53,12 @@ final class KvCommand {
     }
 
     /** {@code heliograph kv put}. */
-    @Command(name = "put", description = "Set a key.")
+    @Command(name = "put", description = "Set a key.", footer = "heliograph kv put app/mode read-only")
     static final class Put extends WriteCommand {
-        @Parameters(paramLabel = "KEY")
+        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
         String key = "";
 
-        @Parameters(paramLabel = "VALUE")
+        @Parameters(paramLabel = "VALUE", description = "The new value.")
         String value = "";
 
         @Override
@@ -64,9 +68,12 @@ final class KvCommand {
     }
 
     /** {@code heliograph kv delete}. */
-    @Command(name = "delete", description = "Delete a key, or all remaining keys of a forgotten cluster.")
+    @Command(
+            name = "delete",
+            description = "Delete a key, or all remaining keys of a removed cluster.",
+            footer = "heliograph kv delete app/mode")
     static final class Delete extends WriteCommand {
-        @Parameters(paramLabel = "KEY")
+        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
         String key = "";
 
         @Override
@@ -76,9 +83,12 @@ final class KvCommand {
     }
 
     /** {@code heliograph kv list}. */
-    @Command(name = "list", description = "List the keys below a prefix.")
+    @Command(
+            name = "list",
+            description = "List the keys below a prefix.",
+            footer = "heliograph kv list mysql/master --store consul")
     static final class ListAll extends ClientCommand {
-        @Parameters(paramLabel = "PREFIX", arity = "0..1")
+        @Parameters(paramLabel = "PREFIX", arity = "0..1", description = "Default: all keys.")
         String prefix = "";
 
         @Option(

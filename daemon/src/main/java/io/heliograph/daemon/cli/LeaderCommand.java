@@ -11,6 +11,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "leader",
         description = "Print the leader.",
+        footer = "heliograph leader",
         subcommands = {LeaderCommand.Transfer.class})
 final class LeaderCommand extends ClientCommand {
 
@@ -32,7 +33,10 @@ final class LeaderCommand extends ClientCommand {
     }
 
     /** {@code heliograph leader transfer}. */
-    @Command(name = "transfer", description = "Transfer leadership to another node.")
+    @Command(
+            name = "transfer",
+            description = "Transfer leadership to another node.",
+            footer = "heliograph leader transfer dc2")
     static final class Transfer extends ClientCommand {
 
         @Parameters(paramLabel = "NODE", description = "Id of the new leader.")

@@ -8,28 +8,42 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StandardOutput;
+import io.heliograph.daemon.config.Suggestion;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.IVersionProvider;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
-import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Entry point of the command line, and the root command. */
 @Command(
         name = "heliograph",
-        description = "Publishes the master of each database cluster to every data centre.",
+        description = {
+            "Master discovery and failover for database clusters, across data centres.",
+            "Publishes each cluster's master to Consul, ZooKeeper and SQL through Raft, and performs switchover and failover"
+                    + " of MySQL and MariaDB."
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "heliograph cluster add orders db1:3306",
+            "heliograph publish orders db2:3306",
+            "heliograph switchover --help"
+        },
+        usageHelpWidth = 100,
         mixinStandardHelpOptions = true,
         scope = CommandLine.ScopeType.INHERIT,
         versionProvider = Main.VersionText.class,
@@ -43,7 +57,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "4:outcome unknown",
             "10:server: corrupted data",
             "11:server: state machine failed, or state differs from a majority",
-            "12:server: empty node that knows no other member"
+            "12:server: empty node that knows no other member",
+            "13:server: data directory of an incompatible version"
         })
 public final class Main extends ClientCommand {
 
@@ -150,6 +165,8 @@ public final class Main extends ClientCommand {
         return line.setOut(console.out())
                 .setErr(console.err())
                 .setColorScheme(Help.defaultColorScheme(console.usesColours() ? Ansi.ON : Ansi.OFF))
+                .setHelpSectionMap(Map.of("page", HelpPage::render))
+                .setHelpSectionKeys(List.of("page"))
                 .setCaseInsensitiveEnumValuesAllowed(false)
                 .registerConverter(Long.class, Main::parseNumber)
                 // a value can start with @: do not replace it with the content of a file
@@ -179,12 +196,13 @@ public final class Main extends ClientCommand {
     }
 
     private static int failed(Exception failure, Object command, Console console) {
-        if (command instanceof CliCommand cli) {
-            cli.applyOutputFormat();
-        }
         CliException known = failure instanceof CliException expected
                 ? expected
                 : new CliException(ExitCodes.REFUSED, "unexpected error: " + failure);
+        if (command instanceof CliCommand cli) {
+            cli.applyOutputFormat();
+            known = new CliException(known.exitCode(), cli.withOptionNames(known.message()), known.response());
+        }
         console.printError(known);
         return known.exitCode();
     }
@@ -192,22 +210,57 @@ public final class Main extends ClientCommand {
     private static int invalidUsage(ParameterException failure, Console console) {
         CommandLine command = failure.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
-        String message = failure instanceof UnmatchedArgumentException unmatched
-                ? unknownCommand(unmatched, command, name).orElseGet(failure::getMessage)
-                : String.valueOf(failure.getMessage());
-        console.printError(new CliException(ExitCodes.USAGE, SafeText.line(message) + "; see " + name + " --help"));
+        // picocli reports a missing required option first, although a mistyped or retired one is often the cause
+        String message = command.getUnmatchedArguments().stream()
+                .findFirst()
+                .flatMap(word -> suggestion(command.getCommandSpec(), word.split("=", 2)[0]))
+                .orElse(String.valueOf(failure.getMessage()));
+        console.printError(new CliException(
+                ExitCodes.USAGE,
+                SafeText.line(message) + (message.endsWith("?") ? " See " : "; see ") + name + " --help"));
         return ExitCodes.USAGE;
     }
 
-    /** Suggests {@code cluster set} for {@code set}. */
-    private static Optional<String> unknownCommand(
-            UnmatchedArgumentException failure, CommandLine command, String name) {
-        String word = failure.getUnmatched().get(0);
-        return command.getSubcommands().entrySet().stream()
-                .filter(each -> each.getValue().getSubcommands().containsKey(word))
+    /** The error message for an argument that {@code command} does not know; empty if there is nothing to suggest. */
+    private static Optional<String> suggestion(CommandSpec command, String word) {
+        String path = command.qualifiedName()
+                .substring(command.root().name().length())
+                .strip();
+        return RetiredCommands.advice(path, word)
+                .or(() -> Optional.of("unexpected argument '" + word + "'; did you mean '--candidate " + word + "'?")
+                        .filter(unused -> path.equals("switchover") && word.contains(":")))
+                .or(() -> word.startsWith("-")
+                        ? Suggestion.nearest(
+                                        Stream.concat(
+                                                        command.optionsMap().keySet().stream(),
+                                                        command.negatedOptionsMap().keySet().stream())
+                                                .filter(option -> option.startsWith("--"))
+                                                .toList(),
+                                        word)
+                                .map(option -> "unknown option '" + word + "'; did you mean '" + option + "'?")
+                        : similarCommand(command, word)
+                                .map(similar -> "unknown command '" + word + "'; did you mean '" + similar + "'?"));
+    }
+
+    /** Finds {@code cluster list} for {@code cluster lsit} and for {@code list}, and {@code failover} for {@code cluster failover}. */
+    private static Optional<String> similarCommand(CommandSpec command, String word) {
+        boolean isRoot = command.parent() == null;
+        if (!isRoot && command.subcommands().isEmpty()) {
+            return Optional.empty();
+        }
+        if (CommandRegistry.NAMES.contains(word)) {
+            return Optional.of(command.root().name() + " " + word);
+        }
+        return command.subcommands().values().stream()
+                .flatMap(child -> Stream.ofNullable(child.getSubcommands().get(word)))
+                .map(grandchild -> grandchild.getCommandSpec().qualifiedName())
                 .findFirst()
-                .map(each -> "unknown command '" + word + "'; did you mean '" + name + " " + each.getKey() + " " + word
-                        + "'?");
+                .or(() -> Suggestion.nearest(
+                                isRoot
+                                        ? CommandRegistry.NAMES
+                                        : command.subcommands().keySet(),
+                                word)
+                        .map(nearest -> command.qualifiedName() + " " + nearest));
     }
 
     @Override

@@ -14,6 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "member",
         description = "List, add, remove and replace members of the group.",
+        footer = "heliograph member list",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             MemberCommand.ListAll.class,
@@ -31,7 +32,7 @@ final class MemberCommand {
 
     /** Base class of the subcommands that change members. */
     abstract static class MemberSubcommand extends ClientCommand {
-        @Parameters(paramLabel = "ID")
+        @Parameters(paramLabel = "ID", description = "Node id, as in node.id.")
         String id = "";
 
         Integer print(JsonNode response, String text) {
@@ -60,7 +61,7 @@ final class MemberCommand {
     }
 
     /** {@code heliograph member list}. */
-    @Command(name = "list", description = "List the members, and whether they vote.")
+    @Command(name = "list", description = "List the members, and whether they vote.", footer = "heliograph member list")
     static final class ListAll extends ClientCommand {
         @Override
         public Integer call() {
@@ -81,7 +82,11 @@ final class MemberCommand {
     /** {@code heliograph member add}. */
     @Command(
             name = "add",
-            description = "Add a node; then start it with an empty data directory. Also changes a member's addresses.")
+            description = {
+                "Add a node, or change the addresses of a member.",
+                "Afterwards, start the new node with an empty data directory."
+            },
+            footer = "heliograph member add dc4 --raft 10.0.4.5:10008 --http https://10.0.4.5:3000")
     static final class Add extends AddressSubcommand {
         @Override
         public Integer call() {
@@ -91,14 +96,14 @@ final class MemberCommand {
     }
 
     /** {@code heliograph member remove}. */
-    @Command(name = "remove", description = "Remove a member permanently.")
+    @Command(name = "remove", description = "Remove a member permanently.", footer = "heliograph member remove dc4")
     static final class Remove extends MemberSubcommand {
         @Override
         public Integer call() {
             return print(
                     api().call("DELETE", path(id), ""),
                     id
-                            + " was removed; the stores of its data centre keep the masters of today: stop who reads them, or delete"
+                            + " was removed; the stores of its data centre are no longer updated: stop their readers, or delete"
                             + " their keys");
         }
     }
@@ -106,7 +111,11 @@ final class MemberCommand {
     /** {@code heliograph member replace}. */
     @Command(
             name = "replace",
-            description = "Replace the machine of a member; then start the new one with an empty data directory.")
+            description = {
+                "Replace the machine of a member.",
+                "Afterwards, start the new node with an empty data directory."
+            },
+            footer = "heliograph member replace dc2 --raft 10.0.2.6:10008 --http https://10.0.2.6:3000")
     static final class Replace extends AddressSubcommand {
         @Override
         public Integer call() {

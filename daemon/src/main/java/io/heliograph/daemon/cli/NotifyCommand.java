@@ -7,10 +7,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code heliograph notify}. */
-@Command(name = "notify", description = "Let a node send a test to the receivers of its notifications.")
+@Command(
+        name = "notify",
+        description = "Send a test notification from a node to its receivers.",
+        footer = "heliograph notify --test")
 final class NotifyCommand extends ClientCommand {
 
-    @Option(names = "--test", required = true, description = "Nothing else can be sent.")
+    @Option(names = "--test", required = true, description = "Send a test event.")
     boolean test;
 
     @Override
@@ -26,9 +29,9 @@ final class NotifyCommand extends ClientCommand {
                 printLine("no receivers: see notifications in the configuration");
             }
         }
-        boolean isGood = !results.isEmpty()
+        boolean allAccepted = !results.isEmpty()
                 && results.properties().stream()
                         .allMatch(each -> each.getValue().asText().isEmpty());
-        return isGood ? ExitCodes.DONE : ExitCodes.REFUSED;
+        return allAccepted ? ExitCodes.DONE : ExitCodes.REFUSED;
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.client.Endpoint;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of orchestrator-client that concern masters and leadership, {@code -c COMMAND}, with the same output.
- * Its API uses GET for all requests, so this class recognizes writes by their path.
+ * Reads use {@code /api}. Writes use {@code /v1}, because orchestrator's state-changing GETs are disabled by default, and their responses are
+ * converted to those of {@code /api}. Only {@code -c api} sends every path as a GET.
  */
 final class OrchestratorCommands {
 
@@ -66,23 +68,21 @@ final class OrchestratorCommands {
      */
     JsonNode run(String command) {
         return switch (command) {
-            case SUBMIT -> write(SUBMIT + (hintOrNull() == null ? "" : "/" + ApiClient.encoded(hint(command))));
+            case SUBMIT -> submit();
             case "raft-leader" -> readLeader(
                     "raft-leader", leader -> !leader.asText().isEmpty());
             case "raft-leader-hostname" -> readLeader(
                     "health", health -> !leaderHostname(health).isEmpty());
             case "raft-health" -> read("raft-health");
-            case "raft-elect-leader" -> write(
-                    "raft-yield-hint/" + ApiClient.encoded(required(options.hostname, command, "--hostname")));
+            case "raft-elect-leader" -> electLeader(required(options.hostname, command, "--hostname"));
             case "clusters", "clusters-alias" -> read("clusters-info");
             case "all-clusters-masters" -> read("masters");
             case "which-cluster", "which-cluster-alias" -> read("cluster-info/" + ApiClient.encoded(hint(command)));
             case "which-cluster-master" -> read("master/" + ApiClient.encoded(hint(command)));
             case "which-cluster-instances" -> read("cluster/" + ApiClient.encoded(hint(command)));
-            case "forget-cluster" -> write("forget-cluster/" + ApiClient.encoded(hint(command)));
-            case "set-cluster-alias" -> write(
-                    "set-cluster-alias/" + ApiClient.encoded(required(options.instance, command, "-i")) + "?alias="
-                            + ApiClient.encoded(required(options.alias, command, "-alias")));
+            case "forget-cluster" -> forget(hint(command));
+            case "set-cluster-alias" -> setAlias(
+                    required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
             case "which-api" -> TextNode.valueOf(leadersEndpoint() + "/api");
             case "api" -> any(required(options.path, command, "--path"));
             default -> throw new CliException(ExitCodes.USAGE, "-c supports " + KNOWN + ", not '" + command + "'");
@@ -131,8 +131,76 @@ final class OrchestratorCommands {
         return api().get(API + path);
     }
 
-    private JsonNode write(String path) {
-        return api().write(API + path);
+    private JsonNode submit() {
+        String hint = hintOrNull() == null ? null : hint(SUBMIT);
+        ApiClient api = api();
+        JsonNode written = write(api, "POST", (hint == null ? "/v1" : clusterPath(api, hint)) + "/submit", "");
+        ArrayNode entries = ApiClient.texts(List.of());
+        written.path("entries").forEach(entry -> entries.addObject()
+                .put("Key", entry.path("key").asText())
+                .put("Value", entry.path("value").asText()));
+        return ok("Submitted " + entries.size() + " masters", entries);
+    }
+
+    private JsonNode forget(String hint) {
+        ApiClient api = api();
+        write(api, "DELETE", clusterPath(api, hint), "");
+        return ok("Cluster forgotten: " + hint, TextNode.valueOf(hint));
+    }
+
+    private JsonNode setAlias(String hint, String alias) {
+        ApiClient api = api();
+        write(
+                api,
+                "POST",
+                clusterPath(api, hint) + "/rename",
+                new RequestBody().put("alias", alias).text());
+        return ok("Cluster " + hint + " now has alias '" + alias + "'", TextNode.valueOf(hint));
+    }
+
+    /** Transfers leadership to the first voter whose id or address contains the hint. */
+    private JsonNode electLeader(String hint) {
+        ApiClient api = api();
+        String id = each(api.get("/v1/members"))
+                .filter(member -> member.path("voting").asBoolean()
+                        && Stream.of("id", "raft", "http")
+                                .anyMatch(field -> member.path(field).asText().contains(hint)))
+                .map(member -> member.path("id").asText())
+                .findFirst()
+                .orElseThrow(() ->
+                        new CliException(ExitCodes.REFUSED, "Cannot yield: no member with a vote is known as " + hint));
+        try {
+            api.call("POST", "/v1/leader", ApiClient.object().put("to", id));
+        } catch (CliException e) {
+            throw isUnavailable(e)
+                    ? new CliException(ExitCodes.REFUSED, "Cannot yield: there is no leader", e.response())
+                    : e;
+        }
+        return ok("Asynchronously yielded by hint " + hint, TextNode.valueOf(hint));
+    }
+
+    /** The {@code /v1} path of the cluster that has this alias, name or master. */
+    private static String clusterPath(ApiClient api, String hint) {
+        return ClusterCommand.path(api.get(API + "cluster-info/" + ApiClient.encoded(hint))
+                .path("ClusterAlias")
+                .asText());
+    }
+
+    /** Sends a write, and reports a missing quorum in orchestrator's words. */
+    private static JsonNode write(ApiClient api, String method, String path, String body) {
+        try {
+            return api.call(method, path, body);
+        } catch (CliException e) {
+            throw isUnavailable(e) ? new CliException(e.exitCode(), "not leader", e.response()) : e;
+        }
+    }
+
+    private static boolean isUnavailable(CliException failure) {
+        return failure.exitCode() == ExitCodes.NOT_REACHABLE && failure.response() != null;
+    }
+
+    private static JsonNode ok(String message, JsonNode details) {
+        return ApiClient.object().put("Code", "OK").put("Message", message).set("Details", details);
     }
 
     /**
@@ -148,7 +216,7 @@ final class OrchestratorCommands {
 
     private JsonNode any(String path) {
         String below = path.replaceFirst("^/*(api/)?", "");
-        return READS.contains(below.split("[/?]", 2)[0]) ? read(below) : write(below);
+        return READS.contains(below.split("[/?]", 2)[0]) ? read(below) : api().write(API + below);
     }
 
     private JsonNode readLeader(String path, Predicate<JsonNode> hasLeader) {

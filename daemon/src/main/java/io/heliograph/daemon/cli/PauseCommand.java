@@ -1,96 +1,136 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.cli.terminal.StreamingJson;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code heliograph pause}. */
-@Command(
-        name = "pause",
-        description = {
-            "Pause the automatic failovers of all clusters, or of one.",
-            "The pause ends by itself; until then, heliograph status shows it."
-        })
-class PauseCommand extends WriteCommand {
+/** Base class of {@code heliograph pause}, {@code maintenance} and {@code resume}. */
+abstract class PauseCommand extends WriteCommand {
 
-    @Parameters(arity = "0..1", paramLabel = "ALIAS", description = "Default: all clusters")
-    String name = "";
+    private static final String DURATION = "Duration, from 1m to 30d, for example 2h.";
 
-    /** One of them. */
-    static final class Length {
-        @Option(names = "--for", paramLabel = "TIME", required = true, description = "From 1m to 30d, such as 2h")
-        @Nullable
-        String time;
+    /** Writes the pause of one cluster, or the group-wide pause if {@code alias} is null. */
+    final int writePause(String method, @Nullable String alias, String body) {
+        return write(method, (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/pause", body);
+    }
 
-        @Option(names = "--end", required = true, description = "End it now")
-        boolean end;
-
-        String text() {
-            return time == null ? "0s" : time;
+    /** Writes the maintenance of a server in every cluster that monitors it. */
+    final int writeMaintenance(String method, String server, String body) {
+        JsonNode clusters = api().get("/v1/clusters?server=" + ApiClient.encoded(server));
+        if (clusters.isEmpty()) {
+            throw new CliException(
+                    ExitCodes.REFUSED,
+                    "no monitored cluster has the server " + server + "; see heliograph cluster show");
         }
-    }
-
-    @ArgGroup(multiplicity = "1")
-    Length length = new Length();
-
-    @Override
-    public Integer call() {
-        return pause(name.isEmpty() ? "/v1/pause" : ClusterCommand.path(name) + "/pause", ApiClient.object());
-    }
-
-    final int pause(String path, ObjectNode body) {
-        return write("PUT", path, StreamingJson.text(body.put("for", length.text())));
-    }
-
-    String subject() {
-        return "automatic failover" + (name.isEmpty() ? "" : " of " + name);
+        for (JsonNode cluster : clusters) {
+            write(
+                    method,
+                    ClusterCommand.path(cluster.path("alias").asText()) + "/maintenance/" + ApiClient.encoded(server),
+                    body);
+        }
+        return ExitCodes.DONE;
     }
 
     @Override
     final void printWrite(JsonNode response) {
-        printLine(subject() + (length.time == null ? ": the pause has ended" : ": paused for " + length.time));
+        if (response.has("cluster")) {
+            super.printWrite(response);
+        } else {
+            printLine(
+                    "automatic failover of all clusters: "
+                            + (response.hasNonNull("pausedUntil")
+                                    ? "paused until "
+                                            + response.path("pausedUntil").asText()
+                                    : "no group-wide pause; heliograph cluster list shows the clusters with a pause of their own"));
+        }
+    }
+
+    /** {@code heliograph pause}. */
+    @Command(
+            name = "pause",
+            description = {
+                "Pause automatic failover for one cluster, or for all.",
+                "The pause expires by itself; until then, heliograph status shows it."
+            },
+            footer = {"heliograph pause orders --for 2h", "heliograph pause --for 30m"})
+    static final class Pause extends PauseCommand {
+        @Parameters(arity = "0..1", paramLabel = "ALIAS", description = "Default: all clusters.")
+        @Nullable
+        String alias;
+
+        @Option(names = "--for", paramLabel = "TIME", required = true, description = DURATION)
+        String duration = "";
+
+        @Override
+        public Integer call() {
+            return writePause(
+                    "PUT", alias, new RequestBody().put("for", duration).text());
+        }
     }
 
     /** {@code heliograph maintenance}. */
     @Command(
             name = "maintenance",
             description = {
-                "Announce that a database server will be down.",
-                "Until the end, it is not replaced, does not become the master automatically, and causes no alert."
-            })
+                "Announce planned downtime of a database server.",
+                "Until it ends, the server triggers no automatic failover and no alert, and is not promoted automatically."
+            },
+            footer = "heliograph maintenance db3:3306 --for 2h --reason patching")
     static final class Maintenance extends PauseCommand {
+        @Parameters(paramLabel = "SERVER", description = "A monitored server, HOST:PORT.")
+        String server = "";
+
+        @Option(names = "--for", paramLabel = "TIME", required = true, description = DURATION)
+        String duration = "";
+
+        @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, shown by cluster show.")
+        @Nullable
+        String reason;
 
         @Override
         public Integer call() {
-            if (name.isEmpty()) {
-                throw new CliException(ExitCodes.USAGE, "name the server: heliograph maintenance HOST:PORT --for 2h");
-            }
-            JsonNode clusters = api().get("/v1/clusters?server=" + ApiClient.encoded(name));
-            if (clusters.isEmpty()) {
-                throw new CliException(ExitCodes.REFUSED, "no watched cluster has the server " + name);
-            }
-            int result = ExitCodes.DONE;
-            for (JsonNode cluster : clusters) {
-                result = Math.max(
-                        result,
-                        pause(
-                                ClusterCommand.path(cluster.path("alias").asText()) + "/pause",
-                                ApiClient.object().put("server", name)));
-            }
-            return result;
+            return writeMaintenance(
+                    "PUT",
+                    server,
+                    new RequestBody().put("for", duration).put("reason", reason).text());
         }
+    }
+
+    /** {@code heliograph resume}. */
+    @Command(
+            name = "resume",
+            description = "End a pause, or the maintenance of a server.",
+            footer = {"heliograph resume orders", "heliograph resume --server db3:3306"})
+    static final class Resume extends PauseCommand {
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "ALIAS",
+                description = "End the pause of this cluster; default: the group-wide pause.")
+        @Nullable
+        String alias;
+
+        @Option(names = "--server", paramLabel = "SERVER", description = "End the maintenance of this server instead.")
+        @Nullable
+        String server;
 
         @Override
-        String subject() {
-            return "maintenance of " + name;
+        public Integer call() {
+            if (alias != null && server != null) {
+                throw new CliException(ExitCodes.USAGE, "give either ALIAS or --server, not both");
+            }
+            if (alias != null
+                    && alias.contains(":")
+                    && api().find(ClusterCommand.path(alias)).isMissingNode()) {
+                throw new CliException(
+                        ExitCodes.USAGE,
+                        alias + " is no cluster; to end the maintenance of a server, use --server " + alias);
+            }
+            return server == null ? writePause("DELETE", alias, "") : writeMaintenance("DELETE", server, "");
         }
     }
 }

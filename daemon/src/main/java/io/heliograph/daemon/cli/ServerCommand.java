@@ -14,7 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /** {@code heliograph server}. */
-@Command(name = "server", description = "Run a node in the foreground.")
+@Command(
+        name = "server",
+        description = "Run a node in the foreground.",
+        footer = "heliograph server --config /etc/heliograph/heliograph.yaml")
 final class ServerCommand implements Callable<Integer> {
 
     @Mixin

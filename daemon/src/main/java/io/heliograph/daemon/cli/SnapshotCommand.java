@@ -25,6 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "snapshot",
         description = "Take, save, inspect and restore snapshots.",
+        footer = "heliograph snapshot save saved.snapshot",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             SnapshotCommand.Take.class,
@@ -35,7 +36,7 @@ import picocli.CommandLine.Parameters;
 final class SnapshotCommand {
 
     /** {@code heliograph snapshot take}. */
-    @Command(name = "take", description = "Take a snapshot on the node now.")
+    @Command(name = "take", description = "Take a snapshot on the node now.", footer = "heliograph snapshot take")
     static final class Take extends ClientCommand {
         @Override
         public Integer call() {
@@ -49,7 +50,10 @@ final class SnapshotCommand {
     }
 
     /** {@code heliograph snapshot save}. */
-    @Command(name = "save", description = "Save the applied state of the node to a file.")
+    @Command(
+            name = "save",
+            description = "Save the applied state of the node to a file.",
+            footer = "heliograph snapshot save saved.snapshot")
     static final class Save extends ClientCommand {
         @Parameters(paramLabel = "FILE", description = "New file; must not exist.")
         Path file = Path.of("");
@@ -75,28 +79,27 @@ final class SnapshotCommand {
     }
 
     /** {@code heliograph snapshot inspect}. */
-    @Command(name = "inspect", description = "Check a saved snapshot and summarize its content. Needs no server.")
+    @Command(
+            name = "inspect",
+            description = "Check a saved snapshot and summarize its content. Needs no server.",
+            footer = "heliograph snapshot inspect saved.snapshot --group production")
     static final class Inspect extends CliCommand {
-        @Parameters(paramLabel = "FILE")
+        @Parameters(paramLabel = "FILE", description = "A file written by snapshot save.")
         Path file = Path.of("");
 
-        @Option(
-                names = "--cluster",
-                required = true,
-                paramLabel = "NAME",
-                description = "Name of the snapshot's group.")
-        String cluster = "";
+        @Option(names = "--group", required = true, paramLabel = "NAME", description = "Name of the snapshot's group.")
+        String group = "";
 
         @Override
         public Integer call() {
             Recovery.Contents contents;
             try {
-                contents = Recovery.inspect(cluster, file);
+                contents = Recovery.inspect(group, file);
             } catch (IOException e) {
                 throw new CliException(ExitCodes.REFUSED, file + ": " + e.getMessage());
             }
             ObjectNode shown = ApiClient.object()
-                    .put("cluster", cluster)
+                    .put("group", group)
                     .put("index", contents.index())
                     .put("term", contents.term())
                     .put("epoch", contents.epoch())
@@ -104,16 +107,16 @@ final class SnapshotCommand {
             shown.set("members", ApiClient.texts(contents.members()));
             shown.put("clusters", contents.clusters())
                     .put("keys", contents.keys())
-                    .put("failovers", contents.failovers());
+                    .put("history", contents.failovers());
             if (!printedAsJson(shown)) {
-                printLine("cluster    " + cluster);
+                printLine("group      " + group);
                 printLine("index      " + contents.index() + " of term " + contents.term());
                 printLine("epoch      " + contents.epoch());
                 printLine("digest     " + contents.digest());
                 printLine("members    " + contents.members());
                 printLine("clusters   " + contents.clusters());
                 printLine("keys       " + contents.keys());
-                printLine("failovers  " + contents.failovers());
+                printLine("history    " + contents.failovers());
             }
             return ExitCodes.DONE;
         }
@@ -122,8 +125,11 @@ final class SnapshotCommand {
     /** {@code heliograph snapshot restore}. */
     @Command(
             name = "restore",
-            description = "Create a new group with one node after the permanent loss of a majority. The server must be"
-                    + " stopped. The data of all other nodes is abandoned.")
+            description = {
+                "Create a new group with one node after the permanent loss of a majority.",
+                "The server must be stopped. The data of all other nodes is abandoned."
+            },
+            footer = "heliograph snapshot restore --survivor --abandon-group production")
     static final class Restore extends CliCommand {
 
         /** Exactly one of these options is required. */
@@ -146,32 +152,32 @@ final class SnapshotCommand {
         RestoreSource origin = new RestoreSource();
 
         @Option(
-                names = "--give-up-the-old-group-of",
+                names = "--abandon-group",
                 required = true,
                 paramLabel = "NAME",
-                description = "Name of the cluster, to confirm. This cannot be undone.")
-        String cluster = "";
+                description = "Name of the old group, as confirmation. This cannot be undone.")
+        String group = "";
 
         @Option(
-                names = "--although-others-work",
-                description = "Create it although a majority of the other nodes works. Their writes are lost.")
-        boolean mayDivide;
+                names = "--ignore-running-members",
+                description = "Restore even if a majority of the other nodes is running. Their writes are lost.")
+        boolean allowSplitBrain;
 
         @Override
         public Integer call() {
             Configuration configuration = config.load();
-            if (!cluster.equals(configuration.cluster())) {
+            if (!group.equals(configuration.group())) {
                 throw new CliException(
                         ExitCodes.USAGE,
-                        "the configuration belongs to cluster '" + configuration.cluster() + "', not '" + cluster
+                        "the configuration belongs to group '" + configuration.group() + "', not '" + group
                                 + "'; nothing was changed");
             }
             Recovery.Report report;
             try {
                 Path file = origin.file;
                 report = file == null
-                        ? Recovery.fromSurvivor(configuration, mayDivide)
-                        : Recovery.fromFile(configuration, file, mayDivide);
+                        ? Recovery.fromSurvivor(configuration, allowSplitBrain)
+                        : Recovery.fromFile(configuration, file, allowSplitBrain);
             } catch (StartupException e) {
                 throw new CliException(e.exitCode(), String.valueOf(e.getMessage()));
             }

@@ -13,10 +13,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code heliograph status}. */
-@Command(name = "status", description = "Show all problems, the worst first, then the nodes and their stores.")
+@Command(
+        name = "status",
+        description = "Show all problems, the worst first, then the nodes and their stores.",
+        footer = {"heliograph status", "heliograph status --check --timeout 5s"})
 final class StatusCommand extends ClientCommand {
 
-    private static final Duration PAUSE = Duration.ofSeconds(2);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
     private static final int MAX_PROBLEMS = 20;
     /** Severities by exit code of {@code --check}. */
     private static final List<String> CHECK_RESULTS = List.of("ok", "warning", "critical");
@@ -27,7 +30,7 @@ final class StatusCommand extends ClientCommand {
 
     @Option(
             names = {"-w", "--watch"},
-            description = "Show it again every two seconds, until the command is interrupted")
+            description = "Refresh every two seconds until interrupted.")
     boolean watch;
 
     @Option(
@@ -49,10 +52,10 @@ final class StatusCommand extends ClientCommand {
                 out().print(console().environment().outIsTerminal() ? CLEAR : "");
                 result = show();
             } catch (CliException e) {
-                printLine(String.valueOf(e.getMessage())); // it may respond again
+                printLine(String.valueOf(e.getMessage())); // keep polling: the node may come back
             }
             out().flush();
-            LockSupport.parkNanos(PAUSE.toNanos());
+            LockSupport.parkNanos(REFRESH_INTERVAL.toNanos());
         }
         return result;
     }
@@ -62,7 +65,7 @@ final class StatusCommand extends ClientCommand {
         return api().get("/v1/status", status -> hasLeader(status.path("nodes")));
     }
 
-    /** A plugin for Nagios and its relatives: one line, and the exit codes that they agree on. */
+    /** Follows the Nagios plugin API: one line of output, and exit codes 0 to 3. */
     private int check() {
         boolean isJson = false;
         try {
@@ -84,7 +87,7 @@ final class StatusCommand extends ClientCommand {
         }
     }
 
-    /** Monitoring systems read numbers after a bar. */
+    /** In plugin output, {@code |} starts the performance data. */
     private void printCheck(String line) {
         printLine(line.replace('|', '/'));
     }
@@ -110,7 +113,7 @@ final class StatusCommand extends ClientCommand {
         return hasLeader(nodes) ? ExitCodes.DONE : ExitCodes.NOT_REACHABLE;
     }
 
-    /** The headline stands for the first problem. */
+    /** The headline replaces the first problem. */
     private void printProblems(JsonNode status) {
         printLine(sentence(status.path("headline"), ""));
         JsonNode problems = status.path("problems");

@@ -6,7 +6,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code heliograph submit}. */
-@Command(name = "submit", description = "Republish the master of one cluster, or of all, to every store.")
+@Command(
+        name = "submit",
+        description = "Republish the master of one cluster, or of all, to every store.",
+        footer = {"heliograph submit", "heliograph submit orders --wait all"})
 final class SubmitCommand extends WriteCommand {
 
     @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")

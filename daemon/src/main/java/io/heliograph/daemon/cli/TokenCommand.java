@@ -21,20 +21,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code heliograph token}: who may call the HTTP API. */
+/** {@code heliograph token}. */
 @Command(
         name = "token",
         description = {
-            "Create, list and revoke tokens for the HTTP API. They are valid on all nodes at once.",
-            "With --tokens-file, change the tokens file of a node instead, which works without a leader."
+            "Create, list and revoke tokens for the HTTP API.",
+            "Tokens are valid on all nodes. With --tokens-file, change the tokens file of a node instead, which works without a leader."
         },
+        footer = "heliograph token create hooks --role write",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {TokenCommand.Create.class, TokenCommand.ListAll.class, TokenCommand.Revoke.class})
 final class TokenCommand implements Callable<Integer> {
@@ -57,9 +56,7 @@ final class TokenCommand implements Callable<Integer> {
         Path file;
 
         static String joined(JsonNode texts) {
-            return StreamSupport.stream(texts.spliterator(), false)
-                    .map(JsonNode::asText)
-                    .collect(Collectors.joining(" "));
+            return String.join(" ", ApiClient.strings(texts));
         }
 
         static Tokens read(Path file) {
@@ -81,10 +78,11 @@ final class TokenCommand implements Callable<Integer> {
 
     @Command(
             name = "create",
-            description = "Create a token and print it. It cannot be shown again: only its hash is kept.")
+            description = "Create a token and print it. It cannot be shown again: only its hash is kept.",
+            footer = "heliograph token create hook-orders --role write --cluster orders --expires-in 90d")
     static final class Create extends TokenSubcommand {
 
-        @Parameters(paramLabel = "NAME", description = "Name of the token, shown in logs and in the failover history.")
+        @Parameters(paramLabel = "NAME", description = "Name of the token, shown in logs and in the history.")
         String name = "";
 
         @Option(names = "--role", required = true, paramLabel = "ROLE", description = "read, write or admin.")
@@ -93,15 +91,13 @@ final class TokenCommand implements Callable<Integer> {
         @Option(
                 names = "--cluster",
                 paramLabel = "ALIAS",
-                description =
-                        "The token may change only this cluster, or those whose alias begins like it: orders-*. Repeat it"
-                                + " for more.")
+                description = "Restrict writes to this cluster, or to an alias prefix such as orders-*. Repeatable.")
         List<String> clusters = List.of();
 
         @Option(
                 names = "--expires-in",
                 paramLabel = "TIME",
-                description = "Lifetime of the token, for example 90d; default: for ever.")
+                description = "Lifetime of the token, for example 90d; default: unlimited.")
         @Nullable
         String expiresIn;
 
@@ -129,8 +125,8 @@ final class TokenCommand implements Callable<Integer> {
             } catch (IllegalArgumentException e) {
                 throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
             }
-            if (!clusters.stream().allMatch(TokensFile::isClusters)) {
-                throw new CliException(ExitCodes.USAGE, "--cluster " + TokensFile.CLUSTERS);
+            if (!clusters.stream().allMatch(TokensFile::isClusterPattern)) {
+                throw new CliException(ExitCodes.USAGE, "--cluster " + TokensFile.CLUSTER_PATTERN_HINT);
             }
             String secret = passwordFile == null ? SecretHash.generate() : password(passwordFile);
             SecretHash hash = passwordFile == null ? SecretHash.ofGenerated(secret) : SecretHash.ofPassword(secret);
@@ -204,7 +200,7 @@ final class TokenCommand implements Callable<Integer> {
         }
     }
 
-    @Command(name = "list", description = "List the tokens.")
+    @Command(name = "list", description = "List the tokens.", footer = "heliograph token list")
     static final class ListAll extends TokenSubcommand {
         @Override
         public Integer call() {
@@ -242,7 +238,10 @@ final class TokenCommand implements Callable<Integer> {
         }
     }
 
-    @Command(name = "revoke", description = "Revoke a token. Nodes reject it within a second.")
+    @Command(
+            name = "revoke",
+            description = "Revoke a token. Nodes reject it within a second.",
+            footer = "heliograph token revoke hook-orders")
     static final class Revoke extends TokenSubcommand {
 
         @Parameters(paramLabel = "NAME", description = "Name of the token.")

@@ -26,7 +26,7 @@ final class WarmUp {
     /** Other programs rarely use this loopback address. */
     private static final String HOST = "127.10.0.8";
 
-    /** A store of each type. None is up. */
+    /** A store of each type. None is reachable. */
     private static final String STORES =
             """
             stores:
@@ -37,17 +37,12 @@ final class WarmUp {
             """;
 
     private static final List<String> COMMANDS = List.of(
-            "cluster set a 127.0.0.1:1",
-            "failover a 127.0.0.1:2",
-            "cluster list",
-            "cluster show a",
-            "status",
-            "leader");
+            "cluster add a 127.0.0.1:1", "publish a 127.0.0.1:2", "cluster list", "cluster show a", "status", "leader");
 
     private WarmUp() {}
 
-    /** A node of this machine can have the usual ports on all addresses. */
-    private static String freeAddress() throws IOException {
+    /** Picks free ports: a real node on this machine may listen on the default ports of all addresses. */
+    static String freeAddress() throws IOException {
         InetAddress host = InetAddress.getByName(HOST);
         try (ServerSocket http = new ServerSocket(0, 1, host);
                 ServerSocket raft = new ServerSocket(0, 1, host)) {
@@ -67,13 +62,13 @@ final class WarmUp {
             COMMANDS.forEach(command -> Main.run(command.split(" "), console));
             return;
         }
-        // with TLS and tokens, as most are
+        // with TLS and tokens, like a typical group
         Path directory = Path.of(arguments[0]);
         Path group = directory.resolve("group");
         Main.run(
                 new String[] {
                     "init",
-                    "--cluster=warm-up",
+                    "--group=warm-up",
                     "--directory=" + group,
                     "--data-dir=" + directory.resolve("data"),
                     "a=" + freeAddress()
@@ -89,7 +84,7 @@ final class WarmUp {
         ProcessBuilder commands = new ProcessBuilder(Arrays.asList(arguments).subList(1, arguments.length))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD);
-        // the settings of the caller can lead to another group
+        // the caller's variables could point the commands at a real group
         commands.environment()
                 .keySet()
                 .removeIf(name -> name.startsWith("HELIOGRAPH_") || name.startsWith("ORCHESTRATOR_"));

@@ -29,12 +29,11 @@ abstract class WriteCommand extends ClientCommand {
 
     @Option(
             names = "--wait",
-            paramLabel = "HOW-FAR",
-            description = {
-                "Wait until the write is committed, or delivered to the stores of the local node, of a quorum of",
-                "nodes, or of all nodes; default: committed. For delivery, --timeout limits the wait (default: 5s).",
-                "After the timeout the write is still committed, and the exit code is 0."
-            })
+            paramLabel = "LEVEL",
+            description =
+                    "Wait until the write is committed (the default), or delivered to the stores of this node (local), of a"
+                            + " quorum of nodes (quorum), or of all nodes (all). --timeout limits the wait for delivery (default: 5s);"
+                            + " after it, the write is still committed and the exit code is 0.")
     Wait wait = Wait.committed;
 
     /** Sends a write and prints the response, with the state of delivery if {@code --wait} requests it. */
@@ -86,19 +85,28 @@ abstract class WriteCommand extends ClientCommand {
     private void print(JsonNode response) {
         if (!printedAsJson(response)) {
             printWrite(response);
-            response.path("warnings").forEach(warning -> console().printNote("warning: " + warning.asText()));
+            printWarnings(response);
         }
     }
 
-    /** Prints the revision, then the keys. */
+    /** Prints the revision, the keys, and the resulting state of the cluster if the response has it. */
     void printWrite(JsonNode response) {
         boolean changed = response.path("changed").asBoolean();
-        out().println((changed ? "committed at revision " : "unchanged since revision ")
-                + response.path("revision").asLong());
+        // a change of settings writes no keys, and so has no revision of its own
+        boolean isSetting = response.has("cluster") && response.path("entries").isEmpty();
+        String revision = (changed ? " at revision " : " since revision ")
+                + response.path("revision").asLong();
+        out().println((changed ? "committed" : "unchanged") + (isSetting ? "" : revision));
         response.path("entries")
                 .forEach(entry -> printLine("  " + entry.path("key").asText() + " = "
                         + entry.path("value").asText()));
         response.path("deleted").forEach(key -> printLine("  " + key.asText() + " deleted"));
+        JsonNode cluster = response.path("cluster");
+        if (cluster.isObject()) {
+            printLine("master of " + cluster.path("alias").asText() + ": "
+                    + cluster.path("master").asText());
+            ClusterText.settings(cluster).forEach(this::printLine);
+        }
     }
 
     private void printDelivered(JsonNode response) {

@@ -36,7 +36,7 @@ final class Binder {
         return this;
     }
 
-    /** Null after a problem: without a required file, a block is not checked any further. */
+    /** Returns null if a required value is missing; the checks of that block are then skipped. */
     @Nullable
     Object read(Section block, Class<?> type) {
         Object read = readInline(block, type);
@@ -98,7 +98,7 @@ final class Binder {
         return value == null && type == String.class && !isOptional(component) ? "" : value;
     }
 
-    /** Whether neither the file has this block nor a variable one of its keys. */
+    /** Whether the block is not in the file, and no environment variable sets any of its keys. */
     private static boolean isAbsent(Section parent, RecordComponent component, String name) {
         if (component.getAnnotation(Key.class).none() && parent.isValue(name)) {
             return true;
@@ -113,7 +113,7 @@ final class Binder {
         Class<?> type = itemOf(component);
         Map<String, @Nullable Object> map = new LinkedHashMap<>();
         for (String name : block.keys()) {
-            if (!block.takesProblems()) {
+            if (!block.acceptsProblems()) {
                 break; // a hostile file can have a hundred thousand keys
             } else if (type.isRecord()) {
                 map.put(name, read(block.section(name), type));
@@ -188,7 +188,7 @@ final class Binder {
                         : Stream.of(block + nameOf(each)));
     }
 
-    /** The files that a value and its blocks name, in the keys that are wanted. */
+    /** The files that a value and its blocks name, in the keys that {@code isWanted} accepts. */
     static Stream<Path> files(String key, @Nullable Object value, Predicate<String> isWanted) {
         if (value instanceof Path file) {
             return isWanted.test(key) ? Stream.of(file) : Stream.of();

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.config;
 
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a node: one record for each block of the file. To add a key, add a component with {@link Key}, describe it
- * here, and generate {@code docs/configuration.md} (CONTRIBUTING.md). Checks that need more than one key, or a file, are in
+ * here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than one key, or a file, are in
  * {@link ConfigurationLoader}.
  *
- * @param cluster Name of this Heliograph group, the same on every node. It owns the stores ([recovery.md](recovery.md)).
+ * @param group Name of the Raft group, the same on every node. It owns the stores ([recovery.md](../how-to/recovery.md)).
  * @param stores this node's stores, without the internal one
  */
 public record Configuration(
-        @Key(type = Key.NAME) String cluster,
+        @Key(type = Key.NAME) String group,
         @Key Node node,
         @Key Raft raft,
         @Key Http http,
@@ -36,6 +36,7 @@ public record Configuration(
         @Key(reload = true) Log log,
         @Key(reload = true) List<Store> stores,
         @Key Topology topology,
+        @Key Hooks hooks,
         @Key Notifications notifications) {
 
     /** Name of the store that every node has. */
@@ -88,9 +89,9 @@ public record Configuration(
     public record Member(@Key(type = Key.ADDRESS) String raft, @Key(type = Key.URL) String http) {}
 
     /**
-     * @param certificate Certificate of this node (PEM). Must name the host of the node's `raft` address ([tls.md](tls.md)).
+     * @param certificate Certificate of this node (PEM). Must name the host of the node's `raft` address ([tls.md](../how-to/tls.md)).
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param ca CA certificates (PEM) for the certificates of the other nodes ([tls.md](tls.md)).
+     * @param ca CA certificates (PEM) for the certificates of the other nodes ([tls.md](../how-to/tls.md)).
      */
     record RaftTls(@Key Path certificate, @Key Path key, @Key Path ca) {}
 
@@ -99,9 +100,9 @@ public record Configuration(
      * @param requestTimeout How long a write may wait for a quorum.
      * @param auth `none` disables authentication. If unset, `http.listen` must be a loopback address.
      * @param tls certificates; null without TLS
-     * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change something. orchestrator's
-     *     clients need it.
-     * @param hosts Further host names of this node, such as that of a proxy. Without authentication, requests with another `Host`
+     * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state. orchestrator's
+     *     clients need it; `heliograph -c` needs it only for `api`.
+     * @param hosts Additional host names of this node, such as that of a proxy. Without authentication, requests with another `Host`
      *     are rejected.
      */
     public record Http(
@@ -123,7 +124,7 @@ public record Configuration(
     }
 
     /**
-     * @param tokensFile Tokens and certificates of callers ([access.md](access.md)). Changes apply within a second.
+     * @param tokensFile Tokens and certificates of callers ([access.md](../how-to/access.md)). Changes apply within a second.
      */
     public record Auth(@Key Path tokensFile) {}
 
@@ -144,7 +145,7 @@ public record Configuration(
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**
-     * @param afterFailover Time between a failover and the snapshot that every node takes.
+     * @param afterFailover Delay between a change of master and the snapshot that every node then takes.
      */
     public record Snapshot(@Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
 
@@ -184,11 +185,12 @@ public record Configuration(
     }
 
     /**
-     * Who hears of failovers and of conditions ([notifications.md](notifications.md)). Set the same on every node: the leader calls.
+     * Receivers of master changes and conditions ([notifications.md](../how-to/notifications.md)). The leader sends them, so set the
+     * same on every node.
      *
-     * @param command Program that gets each event as JSON on its standard input, and its fields as variables.
-     * @param url Gets each event as JSON by `POST`.
-     * @param form What the URL understands.
+     * @param command Program that receives each event as JSON on standard input, and its fields as environment variables.
+     * @param url Webhook that receives each event as JSON by `POST`.
+     * @param form Payload format of the webhook.
      * @param secretFile File with the routing key of PagerDuty; for others, with a token for the header `Authorization: Bearer`.
      */
     public record Notifications(
@@ -196,11 +198,22 @@ public record Configuration(
             @Key(type = Key.URL) @Nullable String url,
             @Key(fallback = "event") NotificationForm form,
             @Key @Nullable Path secretFile) {
-        /** Nobody. */
+        /** No receivers. */
         public static final Notifications NONE = new Notifications(null, null, NotificationForm.EVENT, null);
     }
 
-    /** Form of a notification. */
+    /**
+     * Hooks that the leader runs. Set the same on every node.
+     *
+     * @param preFailover Program that must succeed before each automatic failover, for example to fence the master
+     *     ([failover.md](../how-to/failover.md#pre-failover-hook)).
+     */
+    public record Hooks(@Key @Nullable Path preFailover) {
+        /** No hooks. */
+        public static final Hooks NONE = new Hooks(null);
+    }
+
+    /** Payload format of a webhook. */
     public enum NotificationForm {
         /** All fields of the event. */
         EVENT,
@@ -208,54 +221,52 @@ public record Configuration(
         SLACK,
         /** A card for a workflow of Microsoft Teams. */
         TEAMS,
-        /** An alert for the Events API v2 of PagerDuty, which ends with the condition. */
+        /** An alert for the Events API v2 of PagerDuty, resolved when the condition clears. */
         PAGERDUTY
     }
 
     /**
-     * How this node observes database servers. Those without a login are not observed.
+     * How this node monitors database servers. A kind of database without a login is not monitored.
      *
-     * @param interval Time between two requests to a replica; more than `8s` counts as `8s`. The master is asked every second; every three seconds if there are hundreds.
-     * @param blankAfter After this time without the master, its keys are empty, so that proxies close
+     * @param interval Interval between probes of a replica, capped at `8s`. Masters are probed every second, or every three seconds
+     *     if there are hundreds.
+     * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing to it
      *     ([topology.md](topology.md#a-dead-master)). Never if unset.
-     * @param failoverProgram Program that must succeed before each automatic failover ([moves.md](moves.md#a-program-that-must-succeed-first)). Set it on
-     *     every node.
      */
     public record Topology(
             @Key(fallback = "5s", range = "1s to 60s") Duration interval,
             @Key(range = "1s to 86400s") Duration blankAfter,
-            @Key @Nullable Path failoverProgram,
             @Key @Nullable DatabaseLoginFiles mysql,
             @Key @Nullable DatabaseLoginFiles postgresql,
-            @Key(block = MovesLogin.class) @Nullable UserLogin moves,
+            @Key(block = AdminLogin.class) @Nullable UserLogin admin,
             @Key(block = ReplicationLogin.class) @Nullable UserLogin replication,
             @Key Map<String, ClusterLogins> clusters) {
-        /** Observes nothing. */
+        /** Monitors nothing. */
         public static final Topology NONE =
-                new Topology(Duration.ofSeconds(5), Duration.ZERO, null, null, null, null, null, Map.of());
+                new Topology(Duration.ofSeconds(5), Duration.ZERO, null, null, null, null, Map.of());
 
         /** The logins by type of database. */
-        public Map<Watch.Kind, DatabaseLoginFiles> logins() {
-            Map<Watch.Kind, DatabaseLoginFiles> logins = new EnumMap<>(Watch.Kind.class);
+        public Map<Monitoring.Kind, DatabaseLoginFiles> logins() {
+            Map<Monitoring.Kind, DatabaseLoginFiles> logins = new EnumMap<>(Monitoring.Kind.class);
             if (mysql != null) {
-                logins.put(Watch.Kind.MYSQL, mysql);
+                logins.put(Monitoring.Kind.MYSQL, mysql);
             }
             if (postgresql != null) {
-                logins.put(Watch.Kind.POSTGRESQL, postgresql);
+                logins.put(Monitoring.Kind.POSTGRESQL, postgresql);
             }
             return logins;
         }
     }
 
     /**
-     * @param user Database user of this node. Without this block, it does not observe these servers.
+     * @param user Database user for probes. Without this block, the node does not monitor this kind of database.
      * @param passwordFile File with the password of the user.
      * @param ca CA certificates of the servers (PEM). Without them, connections have no TLS.
-     * @param certificate Certificate of this node (PEM), which the servers can require ([access.md](access.md#databases)). Needs `ca` and
+     * @param certificate Certificate of this node (PEM), which the servers can require ([access.md](../how-to/access.md#databases)). Needs `ca` and
      *     `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param trustServerKeys Whether a MySQL server may get the password without TLS, encrypted with a key that it sends. Whoever
-     *     takes its address then learns the password.
+     * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL server
+     *     presents. An attacker who takes over the server's address can then read the password.
      */
     public record DatabaseLoginFiles(
             @Key String user,
@@ -278,24 +289,25 @@ public record Configuration(
     public record UserLogin(@Key String user, @Key Path passwordFile) {}
 
     /**
-     * @param user Database user of this node for [moves](moves.md), with more rights. If unset, that of `topology.mysql` moves masters.
+     * @param user Privileged database user for [switchover](../how-to/switchover.md#prerequisites) and failover. If unset, the user
+     *     of `topology.mysql` needs those privileges.
      * @param passwordFile File with the password of the user.
      */
-    record MovesLogin(@Key String user, @Key Path passwordFile) {}
+    record AdminLogin(@Key String user, @Key Path passwordFile) {}
 
     /**
-     * How replicas log in to a new master ([moves.md](moves.md)).
+     * How replicas log in to a new master ([switchover.md](../how-to/switchover.md)).
      *
-     * @param user Database user with the right `replication slave` on each MySQL or MariaDB server.
+     * @param user Database user with the `REPLICATION SLAVE` privilege on each MySQL or MariaDB server.
      * @param passwordFile File with the password of the user.
      */
     record ReplicationLogin(@Key String user, @Key Path passwordFile) {}
 
-    /** Other users for the servers of one cluster, by its alias. TLS is as for the others. */
+    /** Overrides the users for one cluster, by its alias. The TLS settings still apply. */
     public record ClusterLogins(
             @Key @Nullable UserLogin mysql,
             @Key @Nullable UserLogin postgresql,
-            @Key @Nullable UserLogin moves,
+            @Key @Nullable UserLogin admin,
             @Key @Nullable UserLogin replication) {}
 
     /** One store of this node. */
@@ -304,7 +316,7 @@ public record Configuration(
         /** Unique name of the store on this node, used in the API, metrics and logs. `internal` is reserved. */
         String name();
 
-        /** Type of the store ([stores.md](stores.md)). */
+        /** Type of the store ([stores.md](../how-to/stores.md)). */
         default String type() {
             return Binder.nameOf(getClass(), Store.class);
         }
@@ -326,7 +338,7 @@ public record Configuration(
      * @param verifyInterval Time between two drift checks.
      * @param drift Action on drift: `repair` rewrites the keys, `alert` only reports them.
      * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this store
-     *     ([stores.md](stores.md#an-isolated-data-centre)). Never if unset.
+     *     ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
      * @param layout keys and values of a master
      */
     public record StoreOptions(
@@ -376,7 +388,7 @@ public record Configuration(
      * @param tokenFile File of the ACL token. Changes apply within a second.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
      * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
-     * @param services Whether to publish each master as a Consul service `ALIAS-master`, too ([stores.md](stores.md#consul)).
+     * @param services Whether to publish each master as a Consul service `ALIAS-master`, too ([stores.md](../how-to/stores.md#consul)).
      */
     public record ConsulStore(
             @Key(type = Key.NAME) String name,
@@ -411,7 +423,7 @@ public record Configuration(
             @Key(inline = true) StoreOptions options)
             implements Store {}
 
-    /** Access of others to the znodes of this node. */
+    /** ACL of the znodes that this node creates. */
     enum Acl {
         OPEN,
         CREATOR
@@ -419,7 +431,7 @@ public record Configuration(
 
     /**
      * @param login File with the login, one line `user:password`.
-     * @param acl Access of others to our znodes: `open` allows everything, `creator` only reads. Default: `creator` with an
+     * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only reads. Default: `creator` with an
      *     `auth-file`, otherwise `open`.
      */
     record ZooKeeperAccess(

@@ -2,6 +2,7 @@ package io.heliograph.daemon.config;
 
 import io.heliograph.command.Command;
 import io.heliograph.daemon.config.Configuration.Acl;
+import io.heliograph.daemon.config.Configuration.AdminLogin;
 import io.heliograph.daemon.config.Configuration.Auth;
 import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
@@ -13,7 +14,6 @@ import io.heliograph.daemon.config.Configuration.Kv;
 import io.heliograph.daemon.config.Configuration.Layout;
 import io.heliograph.daemon.config.Configuration.Log;
 import io.heliograph.daemon.config.Configuration.Member;
-import io.heliograph.daemon.config.Configuration.MovesLogin;
 import io.heliograph.daemon.config.Configuration.Node;
 import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.config.Configuration.Raft;
@@ -71,7 +71,7 @@ public final class ConfigurationLoader {
     private static final Pattern DATACENTER = Pattern.compile("[a-zA-Z0-9_-]{1,63}");
 
     /** Placeholder: this class creates settings of store adapters only to validate them. */
-    private static final Owner ANY_OWNER = new Owner("anybody");
+    private static final Owner ANY_OWNER = new Owner("placeholder");
 
     private final ConfigurationSource source;
     /** Certificates must be valid at this time. */
@@ -114,7 +114,7 @@ public final class ConfigurationLoader {
                 .check(Log.class, this::check)
                 .check(DatabaseLoginFiles.class, this::check)
                 .check(UserLogin.class, this::check)
-                .check(MovesLogin.class, (login, at) -> check(new UserLogin(login.user(), login.passwordFile()), at))
+                .check(AdminLogin.class, (login, at) -> check(new UserLogin(login.user(), login.passwordFile()), at))
                 .check(
                         ReplicationLogin.class,
                         (login, at) -> check(new UserLogin(login.user(), login.passwordFile()), at))
@@ -349,7 +349,9 @@ public final class ConfigurationLoader {
         }
         if (!names.equals(ConsulStore.LOCAL)
                 && !read.options().blankWithoutQuorum().isZero()) {
-            at.problem("blank-without-quorum", "needs 'datacenters: local': other nodes write to the others");
+            at.problem(
+                    "blank-without-quorum",
+                    "needs 'datacenters: local': other nodes also write to the remote datacenters");
         }
         return add(read.services() ? read.withServices(masterPrefix) : read, at);
     }
@@ -361,14 +363,14 @@ public final class ConfigurationLoader {
             at.section("tls").problem("key", own.key() + " is an Ed25519 key, which ZooKeeper's client cannot read");
         }
         String login = access.login();
-        boolean isOurs = access.acl() == null ? login != null : access.acl() == Acl.CREATOR;
-        if (isOurs && !at.has("auth-file")) {
+        boolean isCreatorOnly = access.acl() == null ? login != null : access.acl() == Acl.CREATOR;
+        if (isCreatorOnly && !at.has("auth-file")) {
             at.problem("acl", "'creator' needs an auth-file");
         }
         ZooKeeperTlsSettings files =
                 tls == null ? null : new ZooKeeperTlsSettings(tls.ca(), tls.certificate(), tls.key());
         return check(at, "auth-file", () -> new ZooKeeperAccessSettings(login, false, files))
-                ? new ZooKeeperAccessSettings(login, isOurs && login != null, files)
+                ? new ZooKeeperAccessSettings(login, isCreatorOnly && login != null, files)
                 : new ZooKeeperAccessSettings(null, false, files);
     }
 

@@ -122,7 +122,7 @@ public final class ConfigurationSource {
     }
 
     void add(Problem problem) {
-        if (takesMore()) {
+        if (acceptsProblems()) {
             problems.add(
                     problems.size() < MAX_PROBLEMS
                             ? problem
@@ -131,7 +131,7 @@ public final class ConfigurationSource {
     }
 
     /** Whether further problems are still recorded. */
-    boolean takesMore() {
+    boolean acceptsProblems() {
         return problems.size() <= MAX_PROBLEMS;
     }
 

@@ -28,11 +28,11 @@ import java.util.stream.Stream;
 /**
  * The files of a secure group: a CA, tokens, and for each node a certificate and a complete configuration.
  *
- * @param cluster name of the group
+ * @param group name of the group
  * @param nodes all nodes of the group
  * @param dataDir {@code node.data-dir} of each node
  */
-public record Deployment(String cluster, List<Node> nodes, String dataDir) {
+public record Deployment(String group, List<Node> nodes, String dataDir) {
 
     /** Directory of the files for the command line of an administrator. */
     public static final String CLI = "cli";
@@ -67,7 +67,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
                     HostPort.parse(host + ":" + (hasPorts ? matcher.group(3) : "3000")));
         }
 
-        /** A machine's own name often has a loopback address. */
+        /** The wildcard address for a host name, which often resolves to a loopback address on its own machine. */
         private HostPort listen(HostPort address) {
             boolean isAddress = CertificateAuthority.isAddress(address.host());
             return isAddress ? address : new HostPort("0.0.0.0", address.port());
@@ -89,8 +89,8 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
      * @param nodes each as {@link Node#parse} reads it
      * @throws IllegalArgumentException with one line that names the problem
      */
-    public static Deployment of(String cluster, List<String> nodes, String dataDir) {
-        Limits.checkName("--cluster", cluster);
+    public static Deployment of(String group, List<String> nodes, String dataDir) {
+        Limits.checkName("--group", group);
         List<Node> parsed = nodes.stream().map(Node::parse).toList();
         Set<Object> taken = new HashSet<>(Set.of(CLI));
         for (Node node : parsed) {
@@ -102,7 +102,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
                 }
             }
         }
-        return new Deployment(cluster, parsed, dataDir);
+        return new Deployment(group, parsed, dataDir);
     }
 
     /**
@@ -121,10 +121,10 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
         checkOwner(directory);
         checkComplete(directory);
         if (!isNew && !Files.exists(caFile)) {
-            throw new NoSuchFileException(caFile + ", the CA of the existing nodes; put it back");
+            throw new NoSuchFileException(caFile + ", the CA of the existing nodes; restore it");
         }
         if (isNew && existingNodes(directory).findAny().isPresent()) {
-            throw new NoSuchFileException(tokensFile + ", the tokens of the existing nodes; put it back");
+            throw new NoSuchFileException(tokensFile + ", the tokens of the existing nodes; restore it");
         }
         createDirectory(directory);
         CertificateAuthority ca = CertificateAuthority.open(caFile);
@@ -142,7 +142,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
         }
         Path cli = directory.resolve(CLI);
         createDirectory(cli);
-        // later, a missing token is one that was revoked
+        // only for a new group: in an existing one, a missing token was revoked
         for (Role role : isNew ? List.of(Role.ADMIN, Role.WRITE, Role.READ) : List.<Role>of()) {
             String secret = SecretHash.generate();
             SecretFileWriter.write(cli.resolve(role.word() + ".token"), Tokens.bearer(role.word(), secret) + "\n");
@@ -171,7 +171,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
         return created;
     }
 
-    /** Somebody else could have put a CA there, whose certificates every node would trust. */
+    /** Rejects a directory in which another user could have planted a CA that every node would then trust. */
     private static void checkOwner(Path directory) throws IOException {
         Path process = Path.of("/proc/self");
         if (!Files.exists(directory) || !Files.exists(process)) {
@@ -180,7 +180,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
         if (!Files.getOwner(directory).equals(Files.getOwner(process))
                 || Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_WRITE)) {
             throw new IllegalArgumentException(
-                    directory + " belongs to another user, or everybody can write there; name a new directory");
+                    directory + " belongs to another user, or is world-writable; name a new directory");
         }
     }
 
@@ -228,7 +228,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
                 .collect(Collectors.joining());
         return """
                # Configuration of node %s, for /etc/heliograph/heliograph.yaml. File names are relative to this file.
-               cluster: %s
+               group: %s
                node: { id: %s, data-dir: %s }
 
                raft:
@@ -250,7 +250,7 @@ public record Deployment(String cluster, List<Node> nodes, String dataDir) {
                """
                 .formatted(
                         self.id(),
-                        quoted(cluster),
+                        quoted(group),
                         self.id(),
                         quoted(dataDir),
                         self.listen(self.raft()),

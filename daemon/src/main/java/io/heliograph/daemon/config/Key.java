@@ -7,7 +7,7 @@ import java.lang.annotation.Target;
 
 /**
  * A key of the configuration file, on the record component that holds its value. Its name is that of the component, with hyphens.
- * The component's Javadoc describes it in {@code docs/configuration.md}. Components without this annotation are not in the file.
+ * The component's Javadoc describes it in {@code docs/reference/configuration.md}. Components without this annotation are not in the file.
  *
  * <p>A key is required unless it has a default, or its component is {@code @Nullable}, a duration, a list or a map.
  */

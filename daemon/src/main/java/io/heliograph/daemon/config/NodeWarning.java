@@ -5,7 +5,7 @@ import java.util.Locale;
 /**
  * A problem that a node finds in its own files. The node works, but its next start or the next failover can fail.
  *
- * @param reason the cause, and what to do; has no secret, because readers and chats get it
+ * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
  * @param command a complete command for the node's machine; empty if there is none
  */
 public record NodeWarning(Kind kind, String reason, String command) {

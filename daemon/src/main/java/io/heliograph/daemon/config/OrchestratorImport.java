@@ -53,11 +53,11 @@ public final class OrchestratorImport {
             "ConsulKVStoreProvider", NOT_NEEDED,
             "ConsulMaxKVsPerTransaction", NOT_NEEDED,
             "ReadOnly", "has no counterpart; use tokens with the role read",
-            "RemoveForgottenClustersFromKV", "use 'heliograph cluster forget --delete-keys'",
+            "RemoveForgottenClustersFromKV", "use 'heliograph cluster remove --delete-keys'",
             "SSLSkipVerify", "certificates and host names are always verified");
 
     private static final Pattern SETTING = Pattern.compile("`([A-Z][A-Za-z]+)`");
-    /** What replaces other settings. {@code docs/migrate-from-orchestrator.md} has the same table. */
+    /** Heliograph's counterparts of orchestrator's other settings. {@code docs/how-to/migrate-from-orchestrator.md} has the same table. */
     private static final Map<String, String> COUNTERPARTS = counterparts();
 
     /**
@@ -78,7 +78,7 @@ public final class OrchestratorImport {
 
     private static final int HTTP_PORT = 3000;
 
-    private final String cluster;
+    private final String group;
     private final ConfigurationSource source;
     private final ObjectNode old;
     /** Settings that Heliograph does not need. */
@@ -89,8 +89,8 @@ public final class OrchestratorImport {
     private final Map<String, String> secrets = new LinkedHashMap<>();
     private @Nullable Tokens tokens;
 
-    private OrchestratorImport(String cluster, ConfigurationSource source, ObjectNode old) {
-        this.cluster = cluster;
+    private OrchestratorImport(String group, ConfigurationSource source, ObjectNode old) {
+        this.group = group;
         this.source = source;
         this.old = old;
     }
@@ -98,18 +98,18 @@ public final class OrchestratorImport {
     /**
      * @param file name of the file, for error messages
      * @param json content of the file
-     * @param cluster name of the new group
+     * @param group name of the new group
      * @throws ConfigurationException with all problems of the file
      */
-    public static Result run(String file, String json, String cluster) throws ConfigurationException {
+    public static Result run(String file, String json, String group) throws ConfigurationException {
         ConfigurationSource source = new ConfigurationSource(Path.of(file), Map.of());
         try {
-            Limits.checkName("cluster", cluster);
+            Limits.checkName("group", group);
             JsonNode read = new ObjectMapper()
                     .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .readTree(json);
             if (read instanceof ObjectNode object) {
-                return new OrchestratorImport(cluster, source, object).run();
+                return new OrchestratorImport(group, source, object).run();
             }
             source.problem(0, "", "should be a JSON object");
         } catch (JsonProcessingException e) {
@@ -118,7 +118,7 @@ public final class OrchestratorImport {
                     "",
                     "is not JSON: " + e.getOriginalMessage());
         } catch (IllegalArgumentException e) {
-            source.problem(0, "--cluster", String.valueOf(e.getMessage()));
+            source.problem(0, "--group", String.valueOf(e.getMessage()));
         }
         throw new ConfigurationException(source.problems());
     }
@@ -128,7 +128,7 @@ public final class OrchestratorImport {
         for (String row : settingsTable().split("\n")) {
             String[] cells = row.split(" *\\| *");
             if (cells.length > 2) {
-                // links lead to pages that are not in a terminal
+                // strip Markdown links, which are useless in a terminal
                 String text =
                         cells[2].replaceAll("\\[([^]]*)]\\([^)]*\\)", "$1").replace("`", "");
                 SETTING.matcher(cells[1]).results().forEach(key -> counterparts.put(key.group(1), text));
@@ -149,8 +149,8 @@ public final class OrchestratorImport {
 
     private Result run() throws ConfigurationException {
         Map<String, Object> file = new LinkedHashMap<>();
-        file.put("cluster", cluster);
-        note("cluster", "orchestrator has no such name; the cluster name owns the stores, so do not change it later");
+        file.put("group", group);
+        note("group", "orchestrator has no such name; the group name owns the stores, so do not change it later");
         String httpListen = httpListen();
         raft(file, httpListen);
         file.put("http", http(httpListen));
@@ -182,7 +182,7 @@ public final class OrchestratorImport {
         notes.add(SafeText.line(key + ": " + message));
     }
 
-    /** The value; the default if there is none, or null, or after recording a problem. */
+    /** The value of a setting; {@code fallback} if it is missing or null, or after recording a problem. */
     private <T> T value(String key, String type, T fallback, Predicate<JsonNode> isValid, Function<JsonNode, T> read) {
         used.add(key);
         JsonNode value = old.path(key);
@@ -417,7 +417,9 @@ public final class OrchestratorImport {
         if (!ca.isEmpty() && Files.isReadable(Path.of(ca))) {
             store.put("tls", tls);
         } else if (!ca.isEmpty()) {
-            note("ConsulTLSCAFile", "cannot be read here, so the store consul has no block tls; see docs/stores.md");
+            note(
+                    "ConsulTLSCAFile",
+                    "cannot be read here, so the store consul has no block tls; see docs/how-to/stores.md");
         }
         stores.add(store);
     }
@@ -433,7 +435,7 @@ public final class OrchestratorImport {
         stores.add(map("name", "zookeeper", "type", "zookeeper", "connect", servers));
     }
 
-    /** Orchestrator goes on detecting failures, and has to call Heliograph. */
+    /** Adds the note for setups in which orchestrator still performs failovers, and publishes the new master through a hook. */
     private void noteHook() {
         String key = "PostMasterFailoverProcesses";
         ArrayNode processes = old.arrayNode();

@@ -25,7 +25,7 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
  * One YAML mapping of a configuration file. Environment variables override its values. {@link #done} reports the keys that
- * nobody requested.
+ * were never read.
  */
 public final class Section {
 
@@ -252,8 +252,8 @@ public final class Section {
     }
 
     /** Whether further problems are still recorded. */
-    boolean takesProblems() {
-        return source.takesMore();
+    boolean acceptsProblems() {
+        return source.acceptsProblems();
     }
 
     /** All keys of this block, in the order of the file. */
@@ -300,11 +300,11 @@ public final class Section {
     /** Call after reading all keys: records a problem for every key that was not requested, and suggests a similar one. */
     public void done() {
         for (Map.Entry<String, NodeTuple> entry : values.entrySet()) {
-            if (!known.contains(entry.getKey()) && source.takesMore()) {
+            if (!known.contains(entry.getKey()) && source.acceptsProblems()) {
                 source.problem(
                         lineOf(entry.getValue().getKeyNode()),
                         at(entry.getKey()),
-                        "is not a known key" + Suggestion.among(known, entry.getKey()));
+                        "is not a known key" + Suggestion.forKey(at(entry.getKey()), known, entry.getKey()));
             }
         }
     }

@@ -1,27 +1,43 @@
 package io.heliograph.daemon.config;
 
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
 
-/** Suggests the correct spelling of a mistyped word. */
-final class Suggestion {
+/** Suggests the correct spelling of a mistyped key, command or option. */
+public final class Suggestion {
+
+    /** Keys to suggest where spelling does not help, by a pattern for the path of the unknown key. */
+    private static final Map<String, String> SYNONYMS = Map.of(
+            "cluster", "group",
+            "topology\\..*(program|hook).*", "hooks.pre-failover",
+            "topology(\\.clusters\\..+)?\\.moves", "admin");
 
     private Suggestion() {}
 
+    /** Like {@link #among}, but also knows other names for a key, including the retired ones. */
+    static String forKey(String path, Collection<String> candidates, String typed) {
+        return SYNONYMS.entrySet().stream()
+                .filter(synonym -> path.matches(synonym.getKey()))
+                .map(synonym -> "; did you mean '" + synonym.getValue() + "'?")
+                .findFirst()
+                .orElseGet(() -> among(candidates, typed));
+    }
+
     /** {@code ; did you mean 'x'?} for a similar candidate, otherwise the list of candidates, if there are any. */
     static String among(Collection<String> candidates, String typed) {
-        String nearest = "";
-        int distance = Integer.MAX_VALUE;
-        for (String candidate : candidates) {
-            int d = distance(candidate, typed);
-            if (d < distance) {
-                distance = d;
-                nearest = candidate;
-            }
-        }
-        if (!nearest.isEmpty() && distance <= Math.max(1, typed.length() / 3)) {
-            return "; did you mean '" + nearest + "'?";
-        }
-        return candidates.isEmpty() ? "" : "; known here: " + String.join(", ", candidates);
+        return nearest(candidates, typed)
+                .map(nearest -> "; did you mean '" + nearest + "'?")
+                .orElse(candidates.isEmpty() ? "" : "; known here: " + String.join(", ", candidates));
+    }
+
+    /** The candidate with the smallest edit distance; empty if none is similar. Two swapped letters count as two edits. */
+    public static Optional<String> nearest(Collection<String> candidates, String typed) {
+        int maxDistance = typed.length() < 4 ? 1 : Math.max(2, typed.length() / 3);
+        return candidates.stream()
+                .min(Comparator.comparingInt(candidate -> distance(candidate, typed)))
+                .filter(candidate -> distance(candidate, typed) <= maxDistance);
     }
 
     /** Levenshtein distance. */

@@ -32,8 +32,8 @@ public final class TokensFile {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
-    /** What is wrong with clusters that a token cannot be limited to. */
-    public static final String CLUSTERS = "should have an alias, or the beginning of one and *";
+    /** End of the error message for a text that fails {@link #isClusterPattern}. */
+    public static final String CLUSTER_PATTERN_HINT = "should be an alias, or an alias prefix followed by *";
 
     private TokensFile() {}
 
@@ -103,8 +103,8 @@ public final class TokensFile {
         }
     }
 
-    /** Whether a token can be limited to this: an alias, or the beginning of one and {@code *}. */
-    public static boolean isClusters(String text) {
+    /** Whether the text is an alias, or an alias prefix followed by {@code *}. */
+    public static boolean isClusterPattern(String text) {
         String alias = text.endsWith("*") ? text.substring(0, text.length() - 1) : text;
         try {
             Command.checkAlias(alias);
@@ -119,8 +119,8 @@ public final class TokensFile {
         String text = section.required("hash");
         boolean isLimited = section.has("clusters");
         List<String> clusters = section.texts("clusters", "");
-        if (isLimited && (clusters.isEmpty() || !clusters.stream().allMatch(TokensFile::isClusters))) {
-            section.problem("clusters", CLUSTERS);
+        if (isLimited && (clusters.isEmpty() || !clusters.stream().allMatch(TokensFile::isClusterPattern))) {
+            section.problem("clusters", CLUSTER_PATTERN_HINT);
         }
         section.done();
         try {

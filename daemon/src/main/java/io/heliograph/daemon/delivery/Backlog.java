@@ -11,37 +11,37 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Queue of the heads whose newest write set the store may not hold yet. It contains each head once, so its size does not
- * grow with the length of an outage. Heads that change now are tried before all that wait already. Parked heads become due
- * again after a pause.
+ * Queue of the heads whose newest write set the store may not hold yet. It contains each head once, so its size does
+ * not grow with the length of an outage. Heads that have just changed take priority over older ones. Parked heads
+ * become due again after a pause.
  *
  * <p>Threads: any. Only this class adds and removes entries of the map of heads, so that a queued head is always in it.
  */
 final class Backlog {
 
-    /** So many others go with fresh heads: few enough to delay them little, but changes that never end do not stop the others. */
-    private static final int OLD_BESIDE_FRESH = 16;
+    /** Older heads in a batch with fresh ones: few enough to add little latency, enough to prevent starvation. */
+    private static final int MAX_OLD_PER_FRESH_BATCH = 16;
 
     private final Map<String, HeadState> heads;
     private final InstantSource clock;
-    /** Heads that changed just now, in that order. */
+    /** Heads that have just changed, in order of change. */
     private final Set<HeadState> fresh = new LinkedHashSet<>();
 
-    /** All others to try: after a start or an outage, these can be thousands. */
+    /** All other due heads. After a start or an outage, there can be thousands. */
     private final Set<HeadState> due = new LinkedHashSet<>();
 
     private final Set<HeadState> parked = new LinkedHashSet<>();
 
     /**
      * @param heads all heads of the store by name; safe for reads by any thread
-     * @param clock never goes back
+     * @param clock a monotonic clock
      */
     Backlog(Map<String, HeadState> heads, InstantSource clock) {
         this.heads = heads;
         this.clock = clock;
     }
 
-    /** These heads changed now; they may be parked. */
+    /** Queues heads that have just changed with priority, even if they are parked. */
     synchronized void addFresh(Collection<String> names) {
         add(names, fresh);
         due.removeAll(fresh);
@@ -67,7 +67,7 @@ final class Backlog {
         }
     }
 
-    /** Changes the order in which the heads are tried that wait now, fresh ones included. */
+    /** Reorders the heads that are due now, including fresh ones. */
     synchronized void sort(Comparator<HeadState> order) {
         due.addAll(fresh);
         List<HeadState> sorted = due.stream().sorted(order).toList();
@@ -86,7 +86,7 @@ final class Backlog {
         if (!expired.isEmpty()) {
             add(expired);
         }
-        return Stream.concat(fresh.stream(), due.stream().limit(fresh.isEmpty() ? limit : OLD_BESIDE_FRESH))
+        return Stream.concat(fresh.stream(), due.stream().limit(fresh.isEmpty() ? limit : MAX_OLD_PER_FRESH_BATCH))
                 .limit(limit)
                 .toList();
     }
@@ -102,7 +102,7 @@ final class Backlog {
         return due.remove(head) || fresh.remove(head);
     }
 
-    /** Removes a head that is not in the desired state, and everything known about it. */
+    /** Removes a head that is not in the desired state, together with its state. */
     synchronized void forget(HeadState head) {
         remove(head);
         heads.remove(head.name);
@@ -131,7 +131,7 @@ final class Backlog {
         return !isIdle();
     }
 
-    /** Waits between two attempts to write. A change that happens now ends the pause, but not sooner than {@code least}. */
+    /** Waits for {@code most} between write attempts. A new change ends the wait, but not before {@code least}. */
     void pause(Duration least, Duration most) throws InterruptedException {
         long now = System.nanoTime();
         Thread.sleep(Math.min(least.toMillis(), most.toMillis()));

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs one worker per store of this node. Each has its own thread and state, so that no store delays another.
  *
- * <p>Nothing is delivered before {@link #open}: after a start, the node's state is outdated until it has caught up with the
- * leader.
+ * <p>Nothing is delivered before {@link #open}: after a start, the node's state is stale until it has caught up with
+ * the leader.
  *
  * <p>Threads: any.
  */
@@ -40,7 +40,7 @@ public final class Delivery implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
     private static final long CLOSING_MILLIS = 500;
 
-    /** How long the store of {@link #writeLast} leaves disk and CPU to the other stores after a change. */
+    /** How long the store of {@link #writeLast} defers a change, so that the other stores get disk and CPU first. */
     static final Duration LAST_STORE_DELAY = Duration.ofMillis(10);
 
     private final Supplier<DesiredState> desired;
@@ -64,7 +64,7 @@ public final class Delivery implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * @param owner our group as the owner of stores; its epoch is never lower than that of a desired state read before
+     * @param owner this group as the owner of stores; its epoch is never lower than that of a desired state read before
      */
     public Delivery(Supplier<DesiredState> desired, Supplier<Owner> owner, DeliveryMetrics metrics) {
         this.desired = desired;
@@ -124,12 +124,13 @@ public final class Delivery implements AutoCloseable {
     }
 
     /**
-     * Sets how this node finds out that it is isolated.
+     * Sets how this node detects the loss and the return of its quorum.
      *
-     * @param since time since it was last known to be up to date
-     * @param catchUp completes when this node has applied all that was committed before; exceptionally without a quorum
+     * @param since time since this node was last known to be up to date
+     * @param catchUp completes when this node has applied all entries committed before the call; exceptionally without
+     *     a quorum
      */
-    public void watchContact(Supplier<Duration> since, Supplier<CompletableFuture<?>> catchUp) {
+    public void setQuorumCheck(Supplier<Duration> since, Supplier<CompletableFuture<?>> catchUp) {
         lastContact = since;
         barrier = catchUp;
     }
@@ -177,9 +178,9 @@ public final class Delivery implements AutoCloseable {
     }
 
     /**
-     * Records when each failover was delivered to each store. Call it before {@link #start}.
+     * Records when each change of master was delivered to each store. Call it before {@link #start}.
      *
-     * @param state contains the failovers
+     * @param state supplies the history of master changes
      * @param prefix key prefix of masters
      */
     public synchronized void recordTimes(Supplier<ReplicatedState> state, String prefix) {
@@ -205,7 +206,7 @@ public final class Delivery implements AutoCloseable {
         threads.put(name, thread);
     }
 
-    /** The node has caught up with the leader: starts to deliver, beginning with a comparison of all heads. */
+    /** Starts delivery with a comparison of all heads. Call it when the node has caught up with the leader. */
     public synchronized void open() {
         workers.values().forEach(DeliveryWorker::changedAll);
         times.values().forEach(DeliveryTimes::readHistory);
@@ -217,12 +218,12 @@ public final class Delivery implements AutoCloseable {
         return opened.getCount() == 0;
     }
 
-    /** These heads have new write sets. Returns at once. */
+    /** Signals that these heads have new write sets. Does not block. */
     public void changed(Collection<String> heads) {
         workers.values().forEach(worker -> worker.changed(heads));
     }
 
-    /** Any head may have changed. Returns at once. */
+    /** Signals that any head may have changed. Does not block. */
     public void changedAll() {
         workers.values().forEach(DeliveryWorker::changedAll);
     }
@@ -246,7 +247,7 @@ public final class Delivery implements AutoCloseable {
         }
     }
 
-    /** An error that nobody expects must not end the delivery to a store. */
+    /** Runs one step. An unexpected exception must not stop delivery to the store. */
     private static Duration step(DeliveryWorker worker) {
         try {
             return worker.step();
@@ -305,7 +306,7 @@ public final class Delivery implements AutoCloseable {
         notifier.end();
     }
 
-    /** For each store, the revisions of the latest failovers and when they were delivered. */
+    /** For each store, the delivery times of the latest changes of master, by revision. */
     public Map<String, Map<Revision, Instant>> times() {
         Map<String, Map<Revision, Instant>> all = new LinkedHashMap<>();
         workers.forEach((name, worker) -> {
@@ -344,7 +345,7 @@ public final class Delivery implements AutoCloseable {
         return owner.get();
     }
 
-    /** For each store, the newest revision that fences one of ours; none if the store is not fenced. */
+    /** For each store, the newest revision that fences a write of this group; none if the store is not fenced. */
     public Map<String, Revision> fencedBy() {
         Map<String, Revision> fences = new LinkedHashMap<>();
         workers.forEach((name, worker) -> fences.put(name, worker.fencedBy()));
@@ -352,7 +353,7 @@ public final class Delivery implements AutoCloseable {
     }
 
     /**
-     * Makes our group the owner of a store and delivers everything to it.
+     * Makes this group the owner of a store and delivers everything to it.
      *
      * @return false if there is no such store
      * @throws StoreException if the store cannot be written

@@ -3,7 +3,7 @@ package io.heliograph.daemon.delivery;
 import io.heliograph.kv.StoreResult;
 import java.time.Duration;
 
-/** Records what the workers do. Called on the workers' threads; must return at once. */
+/** Records what the workers do. Called on the workers' threads; must not block. */
 public interface DeliveryMetrics {
 
     /** A write set was tried. */
@@ -15,7 +15,7 @@ public interface DeliveryMetrics {
     /** A drifted write set was written again. */
     void repaired(String store);
 
-    /** A store has the new master of a failover, so long after the decision. */
+    /** A store received a new master; {@code duration} is the time since the change was decided. */
     void arrived(String store, Duration duration);
 
     /** Duration of one call to the store, for a whole batch. */

@@ -45,7 +45,7 @@ final class DeliveryNotifier implements AutoCloseable {
             this.next = rest.next();
         }
 
-        /** Continues at the first head that was missing last time, so that the cost depends on the news only. */
+        /** Resumes at the first head that was missing last time, so that only new deliveries are checked. */
         boolean isDelivered(Function<Map<String, Revision>, Map<String, Boolean>> delivered) {
             while (isTrue(delivered.apply(Map.of(next.getKey(), next.getValue())))) {
                 if (rest.hasNext()) {
@@ -114,7 +114,7 @@ final class DeliveryNotifier implements AutoCloseable {
         return Optional.of(waiter.result);
     }
 
-    /** A store may hold more than before. Returns at once. */
+    /** Signals that a store may have received more write sets. Does not block. */
     synchronized void signal() {
         if (!waiters.isEmpty()) {
             isSignalled = true;

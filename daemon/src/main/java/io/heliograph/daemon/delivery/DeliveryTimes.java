@@ -1,7 +1,7 @@
 package io.heliograph.daemon.delivery;
 
-import io.heliograph.fsm.Failover;
-import io.heliograph.fsm.FailoverHistory;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.kv.Revision;
@@ -18,10 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Records when one store first held each of the last {@value FailoverHistory#CAPACITY} failovers, or a newer one of the same
- * cluster.
+ * Records when one store first held each of the last {@value MasterHistory#CAPACITY} changes of master, or a newer one
+ * of the same cluster.
  *
- * <p>Kept in memory only: after a restart, the times of earlier failovers are {@link #UNKNOWN}.
+ * <p>Kept in memory only: after a restart, the times of earlier changes are {@link #UNKNOWN}.
  *
  * <p>Threads: any.
  */
@@ -35,20 +35,20 @@ final class DeliveryTimes {
     private final String prefix;
     private final InstantSource clock;
     private final Consumer<Duration> arrived;
-    /** Delivery time by revision of the failover. */
+    /** Delivery time by revision of the change. */
     private final NavigableMap<Revision, Instant> times = new TreeMap<>();
-    /** Failovers that the store is not known to hold, by revision. */
+    /** Changes that the store is not known to hold, by revision. */
     private final Map<Revision, Pending> pending = new HashMap<>();
 
-    private List<Failover> seen = List.of();
-    /** Newest failover when delivery began: nobody knows when the store got it, or an older one. */
+    private List<MasterChange> seen = List.of();
+    /** Newest change of master when delivery began. Its delivery time and those of older changes are unknown. */
     private Revision before = Revision.NONE;
 
     private boolean isStarted;
 
     /**
-     * @param prefix key prefix of masters, for clusters that have been forgotten
-     * @param arrived gets the time from the decision to the delivery of each failover
+     * @param prefix key prefix of masters, for clusters that have been removed
+     * @param arrived receives the time from decision to delivery of each change
      */
     DeliveryTimes(Supplier<ReplicatedState> state, String prefix, InstantSource clock, Consumer<Duration> arrived) {
         this.state = state;
@@ -58,7 +58,7 @@ final class DeliveryTimes {
     }
 
     /**
-     * Records the failovers that were delivered since the last call.
+     * Records the changes that were delivered since the last call.
      *
      * @param isHeld whether the store is known to hold this revision of a head, or a newer one
      */
@@ -68,25 +68,25 @@ final class DeliveryTimes {
             return;
         }
         Instant now = clock.instant();
-        pending.entrySet().removeIf(failover -> {
-            boolean isDelivered = isHeld.test(failover.getValue().head(), failover.getKey());
-            boolean isNew = failover.getKey().isNewerThan(before);
+        pending.entrySet().removeIf(change -> {
+            boolean isDelivered = isHeld.test(change.getValue().head(), change.getKey());
+            boolean isNew = change.getKey().isNewerThan(before);
             if (isDelivered) {
-                times.put(failover.getKey(), isNew ? now : UNKNOWN);
+                times.put(change.getKey(), isNew ? now : UNKNOWN);
             }
             if (isDelivered && isNew) {
-                // by the clock of the leader, which can be ahead
-                long millis = now.toEpochMilli() - failover.getValue().decidedAt();
+                // decidedAt is from the leader's clock, which may be ahead
+                long millis = now.toEpochMilli() - change.getValue().decidedAt();
                 arrived.accept(Duration.ofMillis(Math.max(0, millis)));
             }
             return isDelivered;
         });
     }
 
-    /** Adds new failovers, and removes those that are not in the history any more. Call it when delivery begins. */
+    /** Adds new changes of master, and removes those that left the history. Call it when delivery begins. */
     synchronized void readHistory() {
         ReplicatedState now = state.get();
-        List<Failover> all = now.failovers().all();
+        List<MasterChange> all = now.history().all();
         if (!isStarted) {
             isStarted = true;
             before = all.isEmpty() ? Revision.NONE : all.get(all.size() - 1).revision();
@@ -97,15 +97,15 @@ final class DeliveryTimes {
         Revision newest =
                 seen.isEmpty() ? Revision.NONE : seen.get(seen.size() - 1).revision();
         for (int i = all.size() - 1; i >= 0 && all.get(i).revision().isNewerThan(newest); i--) {
-            Failover failover = all.get(i);
+            MasterChange change = all.get(i);
             pending.put(
-                    failover.revision(),
+                    change.revision(),
                     new Pending(
                             now.clusters()
-                                    .get(failover.alias())
+                                    .get(change.alias())
                                     .map(RegisteredCluster::head)
-                                    .orElse(prefix + "/" + failover.alias()),
-                            failover.decidedAt()));
+                                    .orElse(prefix + "/" + change.alias()),
+                            change.decidedAt()));
         }
         if (!all.isEmpty()) {
             Revision oldest = all.get(0).revision();
@@ -115,7 +115,7 @@ final class DeliveryTimes {
         seen = all;
     }
 
-    /** Delivery times by revision of the failover. */
+    /** Delivery times by revision of the change. */
     synchronized Map<Revision, Instant> times() {
         return new TreeMap<>(times);
     }

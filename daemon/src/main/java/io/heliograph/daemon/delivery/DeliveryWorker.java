@@ -71,8 +71,8 @@ final class DeliveryWorker {
     private boolean respondedSinceRead;
 
     /**
-     * @param owner our group as the owner of the store
-     * @param clock never goes back
+     * @param owner this group as the owner of the store
+     * @param clock a monotonic clock
      */
     DeliveryWorker(
             StoreWithLayout store,
@@ -94,7 +94,7 @@ final class DeliveryWorker {
         return store;
     }
 
-    /** These heads have new write sets. */
+    /** Signals that these heads have new write sets. */
     void changed(Collection<String> names) {
         backlog.addFresh(names);
     }
@@ -105,9 +105,9 @@ final class DeliveryWorker {
         sortBacklog();
     }
 
-    /** Of the changes that wait, the newest ones matter most. */
+    /** Sorts the backlog so that the newest changes are delivered first. */
     private void sortBacklog() {
-        // copied, because commits go on meanwhile, and sorting fails if an order changes
+        // sort by a copy: commits continue meanwhile, and a comparator must be consistent
         Map<String, Long> revisions = new HashMap<>();
         desiredState()
                 .all()
@@ -129,7 +129,7 @@ final class DeliveryWorker {
         return backlog.await(IDLE);
     }
 
-    /** Waits before the next step; a change that happens now ends the pause soon. */
+    /** Waits before the next step; a new change shortens the pause. */
     void pause(Duration pause) throws InterruptedException {
         if (!pause.isZero()) {
             backlog.pause(Backoff.FIRST, pause);
@@ -153,7 +153,8 @@ final class DeliveryWorker {
                 head.needsRepair = true;
             });
         }
-        // another node that writes to this store would repair what an isolated one repairs, and so on
+        // no drift check while isolated: this node and another one that shares the store would keep undoing each
+        // other's repairs
         if (!store.quorum().isBlank() && (!health.isDown() || backlog.isIdle())) {
             drift.run(backlog.isIdle()).ifPresent(this::apply);
         }
@@ -174,7 +175,7 @@ final class DeliveryWorker {
                 responded();
             }
         } else if (respondedSinceRead) {
-            respondedSinceRead = false; // it was up a moment ago; the next check decides
+            respondedSinceRead = false; // the store responded to a write a moment ago; wait for the next check
         } else {
             health.failed(report.outage().get());
         }
@@ -215,7 +216,7 @@ final class DeliveryWorker {
             // A change after `now` was read did not add the head, because it was still due
             addIfPending(head.name);
         }
-        // a repair would also undo manual changes that are to stay
+        // do not mix repairs and deliveries: a repair would also revert manual changes that must be kept
         return batch.stream()
                 .filter(write -> write.head.needsRepair == batch.get(0).head.needsRepair)
                 .toList();
@@ -329,13 +330,13 @@ final class DeliveryWorker {
             return false;
         }
         Duration pause = pause(POISON_PAUSE, write.head.timesPoison);
-        String reason = "no response to this write set, but to others: " + cause;
+        String reason = "this write set times out while others succeed: " + cause;
         health.rejected(write.head, write.set, reason, pause.toSeconds());
         park(write, pause);
         return true;
     }
 
-    /** Twice as long each time. */
+    /** Exponential backoff, capped at {@link #PARKED_PAUSE}. */
     private static Duration pause(Duration first, int times) {
         Duration pause = first.multipliedBy(1L << Math.min(times - 1, 16));
         return pause.compareTo(PARKED_PAUSE) < 0 ? pause : PARKED_PAUSE;
@@ -366,7 +367,7 @@ final class DeliveryWorker {
         return head != null && head.holds(revision) && head.drift == null;
     }
 
-    /** The newest revision that fences one of ours; none if the store is not fenced. */
+    /** The newest revision that fences a write of this group; none if the store is not fenced. */
     Revision fencedBy() {
         return health.fencedBy();
     }

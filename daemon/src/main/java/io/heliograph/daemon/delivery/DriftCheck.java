@@ -37,15 +37,15 @@ final class DriftCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriftCheck.class);
     private static final int EXAMPLES = 3;
-    /** If there are more, the next full scan finds the rest. */
+    /** Limit for the set of changed keys; the next full scan covers any beyond it. */
     private static final int MAX_CHANGED_KEYS = 100_000;
 
-    /** After a partial scan of more write sets, the next one waits. */
-    private static final int LARGE = 100;
+    /** After a partial scan of more write sets than this, the next one is delayed. */
+    private static final int LARGE_PARTIAL_SCAN = 100;
 
     private static final Duration RETRY = Duration.ofSeconds(10);
-    /** An idle store that does not respond is noticed so soon. */
-    private static final Duration PULSE = Duration.ofSeconds(5);
+    /** Interval of the liveness check of an idle store. */
+    private static final Duration LIVENESS_INTERVAL = Duration.ofSeconds(5);
 
     /**
      * Result of a scan for the worker.
@@ -68,7 +68,7 @@ final class DriftCheck {
     /**
      * A scan in progress, or finished and not evaluated yet.
      *
-     * @param isPartial whether it compares only write sets with changed keys; without any, it only asks whether the store is up
+     * @param isPartial whether it compares only write sets with changed keys; without any, it is only a liveness check
      */
     private record RunningScan(boolean isPartial, List<WriteSet> delivered, CompletableFuture<ScanResult> result) {}
 
@@ -79,13 +79,13 @@ final class DriftCheck {
     private final InstantSource clock;
     private final RandomGenerator random;
 
-    /** Keys in the store's layout, or their trees, that were changed since the last scan, by this node or anybody else. */
+    /** Keys in the store's layout, or their trees, that any client has changed since the last scan. */
     private final Set<String> changedKeys = ConcurrentHashMap.newKeySet();
 
     private long dueMillis;
     private long partialDueMillis;
-    /** When to ask the store whether it is up, if nothing else does before. */
-    private long pulseDueMillis;
+    /** When the next liveness check is due, unless another request reaches the store first. */
+    private long livenessDueMillis;
 
     private @Nullable RunningScan running;
     /** Why the last scan could not compare the store, or why some services are not published; empty if neither. */
@@ -121,7 +121,7 @@ final class DriftCheck {
             start(isIdle);
         } else if (running == null && isIdle && !changedKeys.isEmpty() && clock.millis() >= partialDueMillis) {
             startPartial();
-        } else if (running == null && isIdle && clock.millis() >= pulseDueMillis) {
+        } else if (running == null && isIdle && clock.millis() >= livenessDueMillis) {
             start(true, List.of());
         }
         RunningScan finished = running;
@@ -129,7 +129,7 @@ final class DriftCheck {
             return Optional.empty();
         }
         running = null;
-        pulseDueMillis = clock.millis() + PULSE.toMillis();
+        livenessDueMillis = clock.millis() + LIVENESS_INTERVAL.toMillis();
         if (!finished.isPartial) {
             dueMillis = clock.millis() + interval - interval / 10 + random.nextLong(interval / 5 + 1);
         }
@@ -146,11 +146,11 @@ final class DriftCheck {
         start(false, delivered);
     }
 
-    /** The write sets that the store is known to hold, without those of forgotten clusters. */
+    /** The write sets that the store is known to hold, without those of removed clusters. */
     private Stream<WriteSet> delivered() {
         return store.desired().get().all().stream().filter(set -> {
             HeadState head = heads.get(set.head());
-            return head != null && head.holds(set.revision()) && !store.isForgotten(set);
+            return head != null && head.holds(set.revision()) && !store.isOfRemovedCluster(set);
         });
     }
 
@@ -162,8 +162,8 @@ final class DriftCheck {
                         .flatMap(arranged -> arranged.keys().stream())
                         .anyMatch(key -> keys.contains(key) || keys.contains(DriftScan.tree(key)) || keys.contains("")))
                 .toList();
-        // others may write to the same tree all the time
-        partialDueMillis = clock.millis() + (delivered.size() > LARGE ? RETRY.toMillis() : 0);
+        // rate limit: other applications may write to the same tree continuously
+        partialDueMillis = clock.millis() + (delivered.size() > LARGE_PARTIAL_SCAN ? RETRY.toMillis() : 0);
         if (!delivered.isEmpty()) {
             start(true, delivered);
         }
@@ -177,7 +177,7 @@ final class DriftCheck {
                 CompletableFuture.supplyAsync(() -> scan(isPartial, delivered), settings.scanner()));
     }
 
-    /** The store reports that somebody changed this key, or one in this tree. */
+    /** Records a watch event: this key, or a key in this tree, has changed. */
     void changed(String key) {
         if (changedKeys.size() < MAX_CHANGED_KEYS) {
             changedKeys.add(key);
@@ -223,7 +223,7 @@ final class DriftCheck {
             }
             problem = "not verified: " + result.problem;
             if (result.isOutage) {
-                pulseDueMillis = clock.millis() + RETRY.toMillis();
+                livenessDueMillis = clock.millis() + RETRY.toMillis();
                 runWithin(RETRY);
             }
             Optional<String> outage = result.isOutage ? Optional.of(result.problem) : Optional.empty();
@@ -260,14 +260,15 @@ final class DriftCheck {
         });
         report(drift, scan);
         List<HeadState> toRepair = drift.entrySet().stream()
-                .filter(each -> settings.policy() == Policy.REPAIR || isOurs(each.getKey(), each.getValue()))
+                .filter(each ->
+                        settings.policy() == Policy.REPAIR || isBlankedByThisNode(each.getKey(), each.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
         return new ScanReport(toRepair, newer, Optional.empty());
     }
 
-    /** Whether this node caused the drift: it emptied the keys of a master, then stopped or got another configuration. */
-    private boolean isOurs(HeadState head, Drift drift) {
+    /** Whether this node caused the drift: it blanked a master's keys, and was then restarted or reconfigured. */
+    private boolean isBlankedByThisNode(HeadState head, Drift drift) {
         return drift.isService()
                 || drift.headValue()
                         .filter(value -> store.isBlank(head.name, value))

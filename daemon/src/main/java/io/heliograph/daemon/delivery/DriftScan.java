@@ -34,7 +34,8 @@ final class DriftScan {
      * @param description a few words, without values
      * @param headValue value of the head key in the store, if it is the first difference
      * @param isNewer whether the store holds a newer revision. This is not drift: another node wrote it
-     * @param isService whether only the service differs. Nobody else may change it, so it is repaired in any case
+     * @param isService whether only the service differs. Heliograph owns its services exclusively, so they are repaired
+     *     under either drift policy
      */
     record Drift(String description, Optional<String> headValue, boolean isNewer, boolean isService) {
         Drift(String description) {
@@ -86,7 +87,7 @@ final class DriftScan {
         entries.stream().filter(entry -> keys.contains(entry.key())).forEach(entry -> found.put(entry.key(), entry));
     }
 
-    /** A deleted key with an older revision of ours came back from a backup. Without a revision, it is a new manual entry. */
+    /** A deleted key with an older revision was restored from a backup; one without a revision is a manual entry. */
     private Optional<Drift> compareDeletion(WriteSet set) {
         return set.keys().stream()
                 .filter(key -> {

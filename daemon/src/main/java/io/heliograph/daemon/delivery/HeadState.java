@@ -20,7 +20,7 @@ final class HeadState {
     /** How the store differs from the delivered write set, in a few words; null if no difference is known. */
     volatile @Nullable String drift;
 
-    /** Newer revision in the store that fences ours; null if none. */
+    /** Newer revision in the store that fences the desired one; null if none. */
     volatile @Nullable Revision fencedBy;
 
     /** Why the store rejects the write set; null if it does not. */
@@ -32,16 +32,16 @@ final class HeadState {
     /** When a parked head becomes due again, in milliseconds of the clock. */
     long retryAt;
 
-    /** Whether to write the head even if the store holds our revision. */
+    /** Whether to write the head even if the store holds the desired revision. */
     boolean needsRepair;
 
     /** Whether the head was settled after the latest drift scan began: the scan may have read its keys before that. */
     boolean isSettledSinceScan;
 
-    /** Number of responses from the store when this head last got none; negative if it got one since. */
-    long unansweredAt = -1;
+    /** The store's response count when this head last timed out; negative if the head has had a response since. */
+    long responsesAtTimeout = -1;
 
-    /** Whether it timed out in a batch with others, any of which may be the reason: it is tried alone next. */
+    /** Whether it timed out in a batch with others, any of which may be the cause; if so, it is tried alone next. */
     boolean isSuspect;
 
     /** How many times in a row the {@link PoisonWriteDetector} found this head to be poison. */
@@ -60,7 +60,7 @@ final class HeadState {
         return known != null && !revision.isNewerThan(known);
     }
 
-    /** The store holds the newest write set, or a newer one that is not ours to repair. */
+    /** Records that the store holds the newest write set, or a newer one that this node must not repair. */
     void settle() {
         drift = null;
         needsRepair = false;

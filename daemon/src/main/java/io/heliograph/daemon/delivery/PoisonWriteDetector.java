@@ -4,11 +4,12 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Tells a store that is down from a store that never responds to one particular write set, for example because another
- * client locks the row, or because the value exceeds the server's packet limit. Both look the same: the write times out.
+ * Distinguishes a store that is down from a store that never responds to one particular write set, for example because
+ * another client locks the row, or because the value exceeds the server's packet limit. Both look the same: the write
+ * times out.
  *
- * <p>While writes time out, batches get smaller, down to one head. A head is poison if it timed out twice, the second time
- * alone, and the store responded to other heads in between. From then on it is always tried alone.
+ * <p>While writes time out, batches get smaller, down to one head. A head is poison if it timed out twice, the second
+ * time alone, and the store responded to other heads in between. From then on it is always tried alone.
  *
  * <p>Threads: the worker's.
  */
@@ -36,7 +37,7 @@ final class PoisonWriteDetector {
             return due.stream().limit(1).toList();
         }
         if (batchSize > 1) {
-            // the newest first, and suspects in turn with others: changes may never end
+            // alternate between suspects and the newest heads, so that continuous changes starve neither
             isSuspectNext = !isSuspectNext;
             HeadState next = healthy.stream()
                     .filter(head -> isSuspectNext && head.isSuspect)
@@ -50,7 +51,7 @@ final class PoisonWriteDetector {
                             .toList();
         }
         return List.of(healthy.stream()
-                .filter(head -> head.unansweredAt < 0)
+                .filter(head -> head.responsesAtTimeout < 0)
                 .findFirst()
                 .orElse(healthy.get(0)));
     }
@@ -58,14 +59,14 @@ final class PoisonWriteDetector {
     /** The store responded to this head, with whatever result. */
     void responded(HeadState head) {
         responses++;
-        head.unansweredAt = -1;
+        head.responsesAtTimeout = -1;
         head.isSuspect = false;
         head.timesPoison = 0;
     }
 
     /** Adapts the size of the next batch: doubles it after a batch without timeouts, else halves it. */
-    void resize(int tried, boolean isAllAnswered) {
-        batchSize = isAllAnswered ? Math.min(maxBatch, batchSize * 2) : Math.max(1, tried / 2);
+    void resize(int tried, boolean hasNoTimeouts) {
+        batchSize = hasNoTimeouts ? Math.min(maxBatch, batchSize * 2) : Math.max(1, tried / 2);
     }
 
     /**
@@ -75,8 +76,8 @@ final class PoisonWriteDetector {
      * @return whether the head is poison
      */
     boolean timedOut(HeadState head, boolean isAlone) {
-        boolean respondedBetween = head.unansweredAt >= 0 && head.unansweredAt < responses;
-        head.unansweredAt = responses;
+        boolean respondedBetween = head.responsesAtTimeout >= 0 && head.responsesAtTimeout < responses;
+        head.responsesAtTimeout = responses;
         head.isSuspect |= !isAlone;
         if (!isAlone || (head.timesPoison == 0 && !respondedBetween)) {
             return false;
@@ -92,7 +93,8 @@ final class PoisonWriteDetector {
      */
     List<String> reset(Collection<HeadState> heads) {
         if (batchSize == 1) {
-            heads.forEach(head -> head.isSuspect = false); // nothing was answered: it was an outage
+            heads.forEach(
+                    head -> head.isSuspect = false); // the store responded to no head in between, so this was an outage
         }
         List<HeadState> poison =
                 heads.stream().filter(head -> head.timesPoison > 0).toList();

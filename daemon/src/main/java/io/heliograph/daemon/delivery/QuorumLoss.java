@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether one store names no masters, because this node has had no quorum for too long: the other data centres may have
- * replaced them.
+ * Decides whether the master keys in one store are blanked. They are when this node has had no quorum for too long,
+ * because the other data centres may have changed the masters meanwhile.
  *
  * <p>Threads: {@link #hasChanged} belongs to the worker's thread; any thread may call the rest.
  */
@@ -22,7 +22,7 @@ final class QuorumLoss {
     private final Supplier<Duration> lastContact;
     private final Supplier<CompletableFuture<?>> barrier;
     private volatile boolean isBlank;
-    /** Running while the quorum is back, and this node catches up; null otherwise. */
+    /** The barrier in progress while this node catches up after the quorum has returned; null otherwise. */
     private @Nullable CompletableFuture<?> catchUp;
 
     /**
@@ -37,12 +37,12 @@ final class QuorumLoss {
         this.barrier = barrier;
     }
 
-    /** Never. */
+    /** Returns an instance that never blanks the keys. */
     static QuorumLoss ignored() {
         return new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, () -> CompletableFuture.completedFuture(null));
     }
 
-    /** Decides anew. Returns whether the masters must be written again. */
+    /** Re-evaluates the quorum. Returns whether the masters must be written again. */
     boolean hasChanged() {
         if (limit.isZero()) {
             return false;
@@ -53,7 +53,7 @@ final class QuorumLoss {
         }
         if (isLost && !isBlank) {
             LOG.warn(
-                    "Store {}: no quorum for {} s; the keys of masters are empty until it is back",
+                    "Store {}: no quorum for {} s; master keys are blanked until the quorum returns",
                     store,
                     limit.toSeconds());
             isBlank = true;
@@ -62,12 +62,12 @@ final class QuorumLoss {
         if (isLost || !isBlank || !hasCaughtUp()) {
             return false;
         }
-        LOG.info("Store {}: the quorum is back, and so are the masters", store);
+        LOG.info("Store {}: quorum restored; publishing the masters again", store);
         isBlank = false;
         return true;
     }
 
-    /** Whether this node knows all masters that the others have published meanwhile. */
+    /** Whether this node has applied all changes that were committed while it had no quorum. */
     private boolean hasCaughtUp() {
         if (catchUp == null) {
             catchUp = barrier.get();
@@ -86,6 +86,6 @@ final class QuorumLoss {
 
     /** For the status of the store; empty if nothing is wrong. */
     String problem() {
-        return isBlank ? "names no masters: this node has no quorum" : "";
+        return isBlank ? "master keys are blanked: this node has no quorum" : "";
     }
 }

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the epochs and owners of the stores. A store that an earlier group wrote to may have a higher epoch than ours. A store
- * can be reached only by the node of its data centre, so each member reads its own.
+ * Reads the epochs and owners of the stores. A store that an earlier group wrote to may have a higher epoch than this
+ * group's. A store can be reached only by the node of its data centre, so each member reads its own.
  *
  * <p>Threads: any; reads each store on a thread of its own.
  */
@@ -31,10 +31,10 @@ public final class StoreEpochs {
     /**
      * Epoch and owner of one store.
      *
-     * @param epoch epoch of the latest writes, or a higher one that fences ours; 0 for none
+     * @param epoch epoch of the latest writes, or a higher one that fences this group; 0 for none
      * @param owner name of the group that owns the store, empty for none
-     * @param otherGroup whether another group with our name wrote to the store last
-     * @param fenced whether the store rejects our revisions now
+     * @param otherGroup whether another group with the same name wrote to the store last
+     * @param fenced whether the store rejects this group's revisions now
      * @param problem why the store could not be read, empty if it could
      */
     public record StoreEpoch(long epoch, String owner, boolean otherGroup, boolean fenced, String problem) {}
@@ -46,12 +46,12 @@ public final class StoreEpochs {
 
     private static final long FULL_READ_WAIT_SECONDS = 10;
 
-    /** Time for the way to another member and back, in addition to the timeout of the stores. */
+    /** Allowance for the network round trip to a member, in addition to the store timeout. */
     private static final Duration ROUND_TRIP = Duration.ofMillis(500);
 
     private final Delivery delivery;
     private final String prefix;
-    /** Asks for the epochs by store; the question is the timeout in milliseconds. */
+    /** Queries a member's epochs by store; the request is the timeout in milliseconds. */
     private final GroupQuery<Long, Map<String, StoreEpoch>> query;
 
     /**
@@ -68,9 +68,9 @@ public final class StoreEpochs {
                 millis -> CompletableFuture.completedFuture(read(Duration.ofMillis(millis))));
     }
 
-    /** Reads the stores of all members. A member that does not respond in time has an empty answer. */
+    /** Reads the stores of all members. A member that does not respond in time maps to an empty value. */
     public CompletableFuture<Map<GroupMember, Optional<Map<String, StoreEpoch>>>> readAll(Duration timeout) {
-        return query.askAll(timeout.toMillis(), timeout.plus(ROUND_TRIP));
+        return query.broadcast(timeout.toMillis(), timeout.plus(ROUND_TRIP));
     }
 
     /** Reads this node's stores in parallel. Stores that take longer than the timeout get a {@link StoreEpoch#problem}. */
@@ -125,8 +125,8 @@ public final class StoreEpochs {
     }
 
     /**
-     * The newest log entries that the stores have writes of, by number of the group that wrote them. Stores that respond late are left out.
-     * Reads all masters.
+     * The highest log index found in the stores, by number of the group that wrote it. Stores that respond late are
+     * left out. Reads all masters.
      */
     public static Map<Long, Long> newestEntries(Delivery delivery, String prefix, Duration timeout) {
         Map<Long, Long> newest = new ConcurrentHashMap<>();
@@ -142,7 +142,7 @@ public final class StoreEpochs {
                                 Revision last = owner == null
                                         ? Revision.NONE
                                         : highestRevision(delivery, prefix, store.getKey(), store.getValue());
-                                // a higher epoch is no revision of this owner, but a manual change
+                                // a revision with a higher epoch than the owner's is a manual change
                                 if (owner != null && last.epoch() == owner.epoch()) {
                                     newest.merge(owner.group(), last.index(), Math::max);
                                 }

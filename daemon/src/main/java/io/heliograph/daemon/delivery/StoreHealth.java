@@ -76,7 +76,7 @@ final class StoreHealth {
 
     /** The store did not respond. */
     void failed(String cause) {
-        lastError = cause; // first: whoever sees the state must see its reason
+        lastError = cause; // set first, so that a reader of the state also sees its reason
         if (!isDown && !isRetired) {
             isDown = true;
             LOG.warn("Store {} is down: {}; retrying", store, cause);
@@ -128,7 +128,7 @@ final class StoreHealth {
         head.rejection = rejection;
     }
 
-    /** The newest revision that fences one of ours; none if the store is not fenced. */
+    /** The newest revision that fences a write of this group; none if the store is not fenced. */
     Revision fencedBy() {
         return heads.stream()
                 .map(head -> head.fencedBy)

@@ -34,7 +34,7 @@ public record StoreStatus(
     public enum State {
         /** The store responds. */
         UP,
-        /** The store holds newer revisions of some write sets and rejects ours. */
+        /** The store holds newer revisions of some write sets and rejects this group's. */
         FENCED,
         /** The store rejected some write sets. They are retried about once a minute. */
         PARKED,

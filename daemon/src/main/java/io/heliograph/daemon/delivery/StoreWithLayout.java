@@ -29,24 +29,25 @@ record StoreWithLayout(
         QuorumLoss quorum) {
 
     /**
-     * As {@link StoreAdapter#deliver} or {@link StoreAdapter#repair}, with these results for write sets that are not written:
+     * As {@link StoreAdapter#deliver} or {@link StoreAdapter#repair}, with these results for write sets that are not
+     * written:
      *
      * <ul>
-     *   <li>{@code AlreadyCurrent} if the layout omits the write set, or if somebody else may use its keys, see
-     *       {@link #isForgotten};
-     *   <li>{@code Rejected} if a plain entry has a key that the layout reserves for masters. Its deletion is written all the
-     *       same, because the entry may be older than the layout, unless a master uses the key now: then
-     *       {@code AlreadyCurrent}.
+     *   <li>{@code AlreadyCurrent} if the layout omits the write set, or if its keys may now belong to another
+     *       application, see {@link #isOfRemovedCluster};
+     *   <li>{@code Rejected} if a plain entry has a key that the layout reserves for masters. Its deletion is still
+     *       written, because the entry may be older than the layout, unless a master uses the key now: then {@code
+     *       AlreadyCurrent}.
      * </ul>
      */
     List<StoreResult> write(List<WriteSet> batch, boolean isRepair) {
         List<WriteSet> arranged = new ArrayList<>();
-        // One element per write set, empty for those that the store gets
+        // One element per write set; empty for those that are sent to the store
         List<Optional<StoreResult>> omitted = new ArrayList<>();
         for (WriteSet set : batch) {
             try {
                 Optional<WriteSet> converted = arrange(set);
-                if (converted.isPresent() && isForgotten(set) && !isBehind(set, converted.get())) {
+                if (converted.isPresent() && isOfRemovedCluster(set) && !isBehind(set, converted.get())) {
                     converted = Optional.empty();
                 }
                 converted.ifPresent(arranged::add);
@@ -84,7 +85,7 @@ record StoreWithLayout(
         }
     }
 
-    /** Whether the head key of a master has this value in the store while it names none. */
+    /** Whether {@code value} is what the master's head key holds when it is blanked. */
     boolean isBlank(String head, String value) {
         return desired.get()
                 .get(head)
@@ -95,15 +96,18 @@ record StoreWithLayout(
     }
 
     private Optional<WriteSet> arrange(WriteSet set) {
-        return layout.arrange(quorum.isBlank() && !isForgotten(set) ? KeyLayout.withoutMaster(set) : set);
+        return layout.arrange(quorum.isBlank() && !isOfRemovedCluster(set) ? KeyLayout.withoutMaster(set) : set);
     }
 
-    /** Whether the write set has the keys of a cluster that was forgotten. They get what was published before, and are then let go. */
-    boolean isForgotten(WriteSet set) {
+    /**
+     * Whether the write set has the keys of a removed cluster. Its last published master is still delivered; after
+     * that, the keys are no longer managed.
+     */
+    boolean isOfRemovedCluster(WriteSet set) {
         return !desired.get().isOfCluster(set.head()) && KeyLayout.publishesMaster(set);
     }
 
-    /** Whether the store still has what this group wrote earlier: neither deleted nor changed manually since. */
+    /** Whether the store holds an earlier write of this group that has been neither deleted nor changed manually. */
     private boolean isBehind(WriteSet set, WriteSet arranged) throws StoreException {
         return adapter.readKeys(List.of(arranged.head())).stream()
                 .anyMatch(stored -> isBlank(set.head(), stored.value())

@@ -25,18 +25,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A question that every member answers, this node included. Questions and answers travel as JSON over the connections of the
- * group, so only members can ask. Members of different versions ignore each other's unknown fields.
+ * A request that every member serves, including this node. Requests and responses are sent as JSON over the group's
+ * connections, so only members can send them. Unknown fields are ignored, for compatibility between versions.
  *
- * <p>Threads: any. Answers are computed and read on threads of this class, because the network's threads must not block.
+ * <p>Threads: any. Responses are computed and parsed on this class's threads, because the network's threads must not
+ * block.
  *
- * @param <Q> question
- * @param <A> answer
+ * @param <Q> request type
+ * @param <A> response type
  */
 public final class GroupQuery<Q, A> {
 
     /**
-     * Type of a question or answer, generic arguments included: {@code new Type<>() {}}.
+     * Type of a request or response, generic arguments included: {@code new Type<>() {}}.
      *
      * @param <T> a type that Jackson can write and read
      */
@@ -51,7 +52,7 @@ public final class GroupQuery<Q, A> {
 
     private static final ThreadPoolExecutor EXECUTOR = executor();
 
-    /** An address is text in JSON. */
+    /** Jackson mix-in that encodes an address as a JSON string. */
     private interface HostPortText {
 
         @Override
@@ -66,26 +67,26 @@ public final class GroupQuery<Q, A> {
 
     private final ReplicatedLog log;
     private final String subject;
-    private final Type<A> answerType;
+    private final Type<A> responseType;
     private final Function<Q, CompletableFuture<A>> own;
-    /** Ids of members that gave no answer to the last question. */
-    private final Set<String> silent = ConcurrentHashMap.newKeySet();
+    /** Ids of the members that did not respond to the last request. */
+    private final Set<String> unresponsive = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param name name of the question, the same on all nodes
-     * @param own returns this node's answer; may block
+     * @param name name of the query, the same on all nodes
+     * @param own computes this node's response; may block
      */
     public GroupQuery(
             ReplicatedLog log,
             String name,
-            Type<Q> questionType,
-            Type<A> answerType,
+            Type<Q> requestType,
+            Type<A> responseType,
             Function<Q, CompletableFuture<A>> own) {
         this.log = log;
         this.subject = "heliograph-" + name;
-        this.answerType = answerType;
+        this.responseType = responseType;
         this.own = own;
-        log.serve(subject, question -> answer(() -> read(question, questionType))
+        log.serve(subject, request -> respond(() -> read(request, requestType))
                 .thenApplyAsync(GroupQuery::write, EXECUTOR));
     }
 
@@ -100,21 +101,21 @@ public final class GroupQuery<Q, A> {
         return executor;
     }
 
-    private interface Question<Q> {
+    private interface RequestSource<Q> {
         Q get() throws IOException;
     }
 
-    private CompletableFuture<A> answer(Question<Q> question) {
+    private CompletableFuture<A> respond(RequestSource<Q> request) {
         return CompletableFuture.supplyAsync(
                         () -> {
                             try {
-                                return own.apply(question.get());
+                                return own.apply(request.get());
                             } catch (IOException e) {
                                 throw new UncheckedIOException(e);
                             }
                         },
                         EXECUTOR)
-                .thenCompose(answer -> answer);
+                .thenCompose(response -> response);
     }
 
     private static <T> T read(byte[] json, Type<T> type) throws IOException {
@@ -129,55 +130,56 @@ public final class GroupQuery<Q, A> {
         }
     }
 
-    /** Asks one member. Fails without an answer in time. */
-    public CompletableFuture<A> ask(String member, Q question, Duration timeout) {
-        CompletableFuture<A> answer = member.equals(log.status().self())
-                ? answer(() -> question)
-                : log.ask(member, subject, write(question), timeout)
+    /** Sends the request to one member. Fails on timeout, without a connection, or if the handler throws. */
+    public CompletableFuture<A> send(String member, Q request, Duration timeout) {
+        CompletableFuture<A> response = member.equals(log.status().self())
+                ? respond(() -> request)
+                : log.send(member, subject, write(request), timeout)
                         .thenApplyAsync(
                                 json -> {
                                     try {
-                                        return read(json, answerType);
+                                        return read(json, responseType);
                                     } catch (IOException e) {
                                         throw new UncheckedIOException(e);
                                     }
                                 },
                                 EXECUTOR);
-        return answer.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        return response.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Asks all members at once. Never fails: a member without an answer in time has an empty one. */
-    public CompletableFuture<Map<GroupMember, Optional<A>>> askAll(Q question, Duration timeout) {
-        return askAll(question, timeout, Set.of());
+    /** Sends the request to all members in parallel. Never fails: a member without a response maps to empty. */
+    public CompletableFuture<Map<GroupMember, Optional<A>>> broadcast(Q request, Duration timeout) {
+        return broadcast(request, timeout, Set.of());
     }
 
     /**
-     * As {@link #askAll(Object, Duration)}, but does not wait for members that gave no answer to the last question. Their answers
-     * count if they come before those of the others.
+     * As {@link #broadcast(Object, Duration)}, but does not wait for members that did not respond to the last request.
+     * Their responses are included if they arrive before the others are complete.
      */
-    public CompletableFuture<Map<GroupMember, Optional<A>>> askResponsive(Q question, Duration timeout) {
-        return askAll(question, timeout, Set.copyOf(silent));
+    public CompletableFuture<Map<GroupMember, Optional<A>>> broadcastToResponsive(Q request, Duration timeout) {
+        return broadcast(request, timeout, Set.copyOf(unresponsive));
     }
 
-    private CompletableFuture<Map<GroupMember, Optional<A>>> askAll(Q question, Duration timeout, Set<String> ignored) {
-        Map<GroupMember, CompletableFuture<Optional<A>>> answers = new LinkedHashMap<>();
+    private CompletableFuture<Map<GroupMember, Optional<A>>> broadcast(
+            Q request, Duration timeout, Set<String> ignored) {
+        Map<GroupMember, CompletableFuture<Optional<A>>> responses = new LinkedHashMap<>();
         for (GroupMember member : log.members()) {
-            answers.put(member, ask(member.id(), question, timeout).handle((answer, failure) -> {
+            responses.put(member, send(member.id(), request, timeout).handle((response, failure) -> {
                 if (failure == null) {
-                    silent.remove(member.id());
+                    unresponsive.remove(member.id());
                 } else {
-                    silent.add(member.id());
+                    unresponsive.add(member.id());
                 }
-                return Optional.ofNullable(answer);
+                return Optional.ofNullable(response);
             }));
         }
-        return CompletableFuture.allOf(answers.entrySet().stream()
-                        .filter(answer -> !ignored.contains(answer.getKey().id()))
+        return CompletableFuture.allOf(responses.entrySet().stream()
+                        .filter(response -> !ignored.contains(response.getKey().id()))
                         .map(Map.Entry::getValue)
                         .toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> {
                     Map<GroupMember, Optional<A>> all = new LinkedHashMap<>();
-                    answers.forEach((member, answer) -> all.put(member, answer.getNow(Optional.empty())));
+                    responses.forEach((member, response) -> all.put(member, response.getNow(Optional.empty())));
                     return all;
                 });
     }

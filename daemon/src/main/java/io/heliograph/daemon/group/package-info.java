@@ -1,4 +1,4 @@
-/** Questions that the members of the group ask each other. */
+/** Queries between the members of the group. */
 @NullMarked
 package io.heliograph.daemon.group;
 

@@ -12,16 +12,17 @@ import io.heliograph.daemon.http.v1.ClustersApi;
 import io.heliograph.daemon.http.v1.EntriesApi;
 import io.heliograph.daemon.http.v1.EpochApi;
 import io.heliograph.daemon.http.v1.EventsApi;
-import io.heliograph.daemon.http.v1.FailoversApi;
 import io.heliograph.daemon.http.v1.HealthApi;
+import io.heliograph.daemon.http.v1.HistoryApi;
 import io.heliograph.daemon.http.v1.LeaderApi;
 import io.heliograph.daemon.http.v1.MembersApi;
-import io.heliograph.daemon.http.v1.MovesApi;
 import io.heliograph.daemon.http.v1.NodesApi;
 import io.heliograph.daemon.http.v1.NotifyApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
 import io.heliograph.daemon.http.v1.ReloadApi;
+import io.heliograph.daemon.http.v1.ReparentApi;
+import io.heliograph.daemon.http.v1.SettingsApi;
 import io.heliograph.daemon.http.v1.SnapshotsApi;
 import io.heliograph.daemon.http.v1.StaticFiles;
 import io.heliograph.daemon.http.v1.StatusApi;
@@ -31,7 +32,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.moves.MoveExecutor;
+import io.heliograph.daemon.reparent.ReparentExecutor;
 import io.heliograph.daemon.topology.Topology;
 import java.time.InstantSource;
 
@@ -53,7 +54,7 @@ public final class HttpApi {
             Metrics metrics,
             Reload reload,
             Topology topology,
-            MoveExecutor moves,
+            ReparentExecutor moves,
             KnownTokens tokens) {
         NodesApi nodes = new NodesApi(node);
         WriteHandler writes = new WriteHandler(node, server.threads());
@@ -68,11 +69,12 @@ public final class HttpApi {
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
+        new SettingsApi(node, topology, moves, service, writes).addTo(router);
         new TopologyApi(node, topology, moves, service, writes).addTo(router);
-        new MovesApi(node, moves, writes).addTo(router);
+        new ReparentApi(node, moves, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
-        new PausesApi(node, service, writes).addTo(router);
-        new FailoversApi(node).addTo(router);
+        new PausesApi(node, service, writes, topology.monitor()).addTo(router);
+        new HistoryApi(node).addTo(router);
         members.addTo(router);
         new EpochApi(node, epochs, service, writes).addTo(router);
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);

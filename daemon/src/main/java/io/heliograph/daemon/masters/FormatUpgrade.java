@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the group's {@link FormatLevel} after the last member was upgraded. The leader asks every member for the highest level
+ * Raises the group's {@link FormatLevel} after the last member was upgraded. The leader queries every member for the highest level
  * that it can read. A member that does not respond keeps the level as it is: it may return with the old version.
  */
 public final class FormatUpgrade {
@@ -46,17 +46,17 @@ public final class FormatUpgrade {
         this.highestLevel = highestLevel;
     }
 
-    /** Raises the level if this node leads and all members support a higher one. Blocks while it asks them. */
+    /** Raises the level if this node leads and all members support a higher one. Blocks during the query. */
     public void check() {
         int now = state.get().level();
         if (now < highestLevel && log.status().isLeader()) {
             Map<GroupMember, Optional<Integer>> levels =
-                    query.askAll("", TIMEOUT).join();
+                    query.broadcast("", TIMEOUT).join();
             int common = levels.values().stream()
                     .mapToInt(level -> level.orElse(0))
                     .min()
                     .orElse(0);
-            // a member that was added meanwhile was not asked
+            // a member that was added meanwhile was not queried
             boolean isComplete = levels.keySet().equals(Set.copyOf(log.members()));
             if (common > now && isComplete && writes.raiseLevel(common) instanceof WriteOutcome.Committed) {
                 LOG.info("All members can read format level {}; until now the group used {}", common, now);

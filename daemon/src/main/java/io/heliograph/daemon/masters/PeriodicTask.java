@@ -62,7 +62,8 @@ public final class PeriodicTask implements AutoCloseable {
                 } else {
                     Thread.sleep(pause.toMillis());
                 }
-                // a change from now on counts, as the task may have read the state before
+                // a wake-up during the run must cause another run, because the task may have read the state before the
+                // change
                 changes.drainPermits();
                 pause = runOnce();
             }

@@ -31,7 +31,7 @@ public sealed interface WriteOutcome {
             List<String> warnings)
             implements WriteOutcome {
 
-        /** The same with more warnings. */
+        /** Returns a copy with additional warnings. */
         public Committed with(List<String> more) {
             return new Committed(
                     revision,
@@ -47,7 +47,7 @@ public sealed interface WriteOutcome {
      * Rejected; nothing was written, and the same write would be rejected again.
      *
      * @param reason reason of the state machine; null if the write did not get that far
-     * @param message one line for people
+     * @param message one line for the operator
      * @param actual the cluster's master, if it is the reason
      */
     record Refused(CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual)
@@ -69,14 +69,14 @@ public sealed interface WriteOutcome {
     /**
      * Not possible at the moment; nothing was written.
      *
-     * @param message one line for people
+     * @param message one line for the operator
      */
     record Unavailable(String message) implements WriteOutcome {}
 
     /**
      * The write may or may not have been committed.
      *
-     * @param message one line for people
+     * @param message one line for the operator
      */
     record Unknown(String message) implements WriteOutcome {}
 }

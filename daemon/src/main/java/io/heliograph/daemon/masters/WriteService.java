@@ -1,45 +1,44 @@
 package io.heliograph.daemon.masters;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
-import io.heliograph.command.Command.BeginMove;
+import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
+import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndMove;
-import io.heliograph.command.Command.ForgetCluster;
-import io.heliograph.command.Command.OpenMaster;
+import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
-import io.heliograph.command.Command.Prefer;
+import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
+import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetObservedMaster;
-import io.heliograph.command.Command.SetPolicy;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.UnwatchCluster;
-import io.heliograph.command.Command.WatchCluster;
+import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
-import io.heliograph.command.Move;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.DesiredState;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.ResultCodec;
@@ -104,7 +103,7 @@ public final class WriteService {
     private final String prefix;
     private final Duration timeout;
     private final FormatLevel.Support formats;
-    /** By host: a master can become the master again later. */
+    /** Last resolved addresses by host, former masters included: they can be promoted again. */
     private final Map<String, ResolvedAddresses> resolvedBefore = new ConcurrentHashMap<>();
 
     private final Object epochLock = new Object();
@@ -137,15 +136,16 @@ public final class WriteService {
     }
 
     /**
-     * Sets the master of a cluster, and registers the cluster if its alias is new.
+     * Registers a cluster. The master of a registered cluster is never changed.
      *
-     * @param unresolvedOk whether to register a cluster whose master has no known IP address
-     * @param generation see {@link SetMaster#generation}; 0 for none
-     * @param by the caller, for the failover history; may be empty
+     * @param unresolvedOk whether to accept a master whose host cannot be resolved
      * @throws IllegalArgumentException if alias or master cannot be stored
      */
-    public WriteOutcome set(String alias, HostPort master, boolean unresolvedOk, long generation, String by) {
-        return setMaster(alias, master, true, unresolvedOk, null, generation, "", by);
+    public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk) {
+        Addresses addresses = resolve(List.of(master.host()));
+        SetMaster command = new SetMaster(alias, prefix, addresses.master(master), null, true, "", clock.millis(), 0);
+        return (unresolvedOk ? Optional.<WriteOutcome>empty() : checkNew(alias, master, addresses))
+                .orElseGet(() -> addresses.warn(append(new AddCluster(command))));
     }
 
     /** Rejects a new cluster whose master cannot be resolved: its name is probably mistyped. */
@@ -154,39 +154,21 @@ public final class WriteService {
             return Optional.empty();
         }
         return catchUp()
-                .or(() -> state.get().clusters().get(alias).isPresent()
-                        ? Optional.empty()
-                        : Optional.of(new WriteOutcome.Refused("the host " + master.host()
-                                + " cannot be resolved; check its name, or register the cluster with unresolvedOk"
-                                + " (cluster set --unresolved-ok) if clients can resolve it")));
+                .or(
+                        () -> state.get().clusters().get(alias).isPresent()
+                                ? Optional.empty()
+                                : Optional.of(
+                                        new WriteOutcome.Refused(
+                                                "the host " + master.host()
+                                                        + " cannot be resolved; check its name, or, if clients can resolve it, use heliograph cluster add --unresolved-ok")));
     }
 
     /**
-     * Sets the master of a registered cluster.
-     *
-     * @param register whether to register the cluster if its alias is new; {@code expected} does not matter then
-     * @param expected the current master; the write is rejected if it is another one. Null accepts any
-     * @param generation see {@link SetMaster#generation}; 0 for none
-     * @param by the caller, for the failover history; may be empty
-     * @throws IllegalArgumentException if alias, master or reason cannot be stored
-     */
-    public WriteOutcome failover(
-            String alias,
-            HostPort master,
-            boolean register,
-            @Nullable HostPort expected,
-            long generation,
-            String reason,
-            String by) {
-        return setMaster(alias, master, register, false, expected, generation, reason, by);
-    }
-
-    /**
-     * Finds the cluster that a failover tool means. orchestrator passes the address of the old master for a cluster that has no alias
+     * Returns the alias of the cluster that a failover tool refers to. orchestrator passes the address of the old master for a cluster that has no alias
      * there, and may repeat the call after the failover.
      */
     public String aliasOf(String given, HostPort next) {
-        if (!isOtherName(given)) {
+        if (!isAddress(given)) {
             return given;
         }
         return state.get()
@@ -194,13 +176,13 @@ public final class WriteService {
                 .ofMaster(given)
                 .map(RegisteredCluster::alias)
                 .orElseGet(() -> {
-                    List<Failover> failovers = state.get().failovers().all();
+                    List<MasterChange> failovers = state.get().history().all();
                     for (int i = failovers.size() - 1; i >= 0; i--) {
                         if (failovers.get(i).from().toString().equals(given)
                                 && failovers
                                         .get(i)
                                         .to()
-                                        .equals(spelled(next, failovers.get(i).alias()))) {
+                                        .equals(canonical(next, failovers.get(i).alias()))) {
                             return failovers.get(i).alias();
                         }
                     }
@@ -208,58 +190,74 @@ public final class WriteService {
                 });
     }
 
-    private boolean isOtherName(String given) {
+    private boolean isAddress(String given) {
         return given.contains(":") && state.get().clusters().get(given).isEmpty();
     }
 
-    /** The address of the cluster's master as it is published, if this is another name of that server. */
-    private HostPort spelled(HostPort address, String alias) {
-        HostPort master = state.get()
+    /** Returns the published address of the cluster's master if {@code address} is another name for it. */
+    private HostPort canonical(HostPort address, String alias) {
+        return state.get()
                 .clusters()
                 .get(alias)
-                .map(cluster -> cluster.master().address())
+                .flatMap(cluster -> findServer(address, List.of(cluster.master().address())))
                 .orElse(address);
-        if (master.equals(address) || master.port() != address.port()) {
-            return address;
-        }
-        if (withoutDot(master.host()).equalsIgnoreCase(withoutDot(address.host()))) {
-            return master;
-        }
-        Map<String, Optional<ResolvedAddresses>> found =
-                resolver.resolve(List.of(master.host(), address.host()), RESOLVE_TIMEOUT);
-        Optional<ResolvedAddresses> own = found.getOrDefault(address.host(), Optional.empty());
-        return own.filter(addresses -> !addresses.equals(ResolvedAddresses.NONE))
-                                .isPresent()
-                        && own.equals(found.get(master.host()))
-                ? master
-                : address;
     }
 
-    /** A complete name in DNS may end with a dot. */
+    /** Finds the server that has this address, possibly under another name. Blocks for at most {@link #RESOLVE_TIMEOUT}. */
+    public Optional<HostPort> findServer(HostPort address, List<HostPort> servers) {
+        List<HostPort> samePort =
+                servers.stream().filter(each -> each.port() == address.port()).toList();
+        Optional<HostPort> sameName = samePort.stream()
+                .filter(each -> withoutDot(each.host()).equalsIgnoreCase(withoutDot(address.host())))
+                .findFirst();
+        if (sameName.isPresent() || samePort.isEmpty()) {
+            return sameName;
+        }
+        Map<String, Optional<ResolvedAddresses>> found = resolver.resolve(
+                Stream.concat(samePort.stream(), Stream.of(address))
+                        .map(HostPort::host)
+                        .toList(),
+                RESOLVE_TIMEOUT);
+        Optional<ResolvedAddresses> own = found.getOrDefault(address.host(), Optional.empty())
+                .filter(addresses -> !addresses.equals(ResolvedAddresses.NONE));
+        return samePort.stream()
+                .filter(each -> own.isPresent() && own.equals(found.get(each.host())))
+                .findFirst();
+    }
+
+    /** A fully qualified domain name may end with a dot. */
     private static String withoutDot(String host) {
         return host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     }
 
-    private WriteOutcome setMaster(
+    /**
+     * Publishes the master of a cluster, without probing it.
+     *
+     * @param given alias of the cluster, or its master's address; see {@link #aliasOf}
+     * @param register whether to register the cluster if its alias is new; {@code expected} is ignored then
+     * @param expected the write is rejected unless this is the current master; null skips the check
+     * @param generation see {@link SetMaster#generation}; 0 for none
+     * @param by the caller, for the history; may be empty
+     * @throws IllegalArgumentException if alias, master or reason cannot be stored
+     */
+    public WriteOutcome publish(
             String given,
             HostPort master,
             boolean register,
-            boolean unresolvedOk,
             @Nullable HostPort expected,
             long generation,
             String reason,
             String by) {
         Command.checkAlias(given);
         // a cluster that this node does not know yet must not get a second name
-        Optional<WriteOutcome> failure = isOtherName(given) ? catchUp() : Optional.empty();
+        Optional<WriteOutcome> failure = isAddress(given) ? catchUp() : Optional.empty();
         if (failure.isPresent()) {
             return failure.get();
         }
         String alias = aliasOf(given, master);
-        HostPort current = expected == null ? null : spelled(expected, alias);
+        HostPort current = expected == null ? null : canonical(expected, alias);
         Addresses addresses = resolve(List.of(master.host()));
-        Optional<WriteOutcome> rejection =
-                register && !unresolvedOk ? checkNew(alias, master, addresses) : Optional.empty();
+        Optional<WriteOutcome> rejection = register ? checkNew(alias, master, addresses) : Optional.empty();
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -268,25 +266,24 @@ public final class WriteService {
         WriteOutcome outcome = append(by.isEmpty() ? command : new Attributed(by, command));
         boolean isSame = outcome instanceof WriteOutcome.Committed done && !done.changed();
         return isSame
-                ? followNames(List.of(alias))
+                ? refreshAddresses(List.of(alias))
                         .filter(WriteOutcome.Committed.class::isInstance)
                         .orElse(outcome)
                 : addresses.warn(outcome);
     }
 
     /**
-     * Publishes masters again whose host names lead to other addresses than before: a database can move, and keep its name. Appends
-     * nothing otherwise.
+     * Republishes those masters whose host names now resolve to other IP addresses. Appends nothing if there are none.
      *
      * @return empty if nothing has changed
      */
-    public Optional<WriteOutcome> followNames(Collection<String> aliases) {
+    public Optional<WriteOutcome> refreshAddresses(Collection<String> aliases) {
         List<RegisteredCluster> clusters = aliases.stream()
                 .flatMap(alias -> state.get().clusters().get(alias).stream())
                 .toList();
         Map<String, Optional<ResolvedAddresses>> now = resolver.resolve(
                 clusters.stream().map(each -> each.master().address().host()).toList(), RESOLVE_TIMEOUT);
-        List<RegisteredCluster> moved = clusters.stream()
+        List<RegisteredCluster> changed = clusters.stream()
                 .filter(cluster -> {
                     Master master = cluster.master();
                     return now.getOrDefault(master.address().host(), Optional.empty())
@@ -295,12 +292,12 @@ public final class WriteService {
                             .isPresent();
                 })
                 .toList();
-        if (moved.isEmpty()) {
+        if (changed.isEmpty()) {
             return Optional.empty();
         }
-        moved.forEach(cluster -> LOG.info(
+        changed.forEach(cluster -> LOG.info(
                 "The address of {}, master of {}, has changed", cluster.master().address(), cluster.alias()));
-        return Optional.of(submit(moved));
+        return Optional.of(submit(changed));
     }
 
     /**
@@ -402,8 +399,23 @@ public final class WriteService {
                     .find(hint)
                     .map(RegisteredCluster::alias)
                     .orElse(hint);
-            return append(new SetAlias(alias, to, prefix, clock.millis()));
+            return rename(alias, to);
         });
+    }
+
+    /** As {@link #setAlias}, but the cluster must be named by its alias. The keys of the old alias stay in the stores. */
+    public WriteOutcome rename(String alias, String to) {
+        Optional<String> oldHead = state.get().clusters().get(alias).map(RegisteredCluster::head);
+        WriteOutcome outcome = append(new SetAlias(alias, to, prefix, clock.millis()));
+        if (outcome instanceof WriteOutcome.Committed committed && committed.changed()) {
+            oldHead.ifPresent(head -> LOG.warn(
+                    "Alias changed to {}; the old key {} is no longer updated: switch its readers to the new key,"
+                            + " then run heliograph kv delete {}",
+                    to,
+                    head,
+                    head));
+        }
+        return outcome;
     }
 
     /**
@@ -477,17 +489,17 @@ public final class WriteService {
                 new WriteOutcome.Committed(revision, !entries.isEmpty(), entries, List.of(), heads, List.of()));
     }
 
-    /** Forgets a cluster; its keys stay. */
-    public WriteOutcome forget(String alias) {
-        return append(new ForgetCluster(alias));
+    /** Removes a cluster; its keys stay. */
+    public WriteOutcome remove(String alias) {
+        return append(new RemoveCluster(alias));
     }
 
-    /** Forgets a cluster and deletes its keys. */
+    /** Removes a cluster and deletes its keys. */
     public WriteOutcome delete(String alias) {
         return append(new DeleteCluster(alias));
     }
 
-    /** Deletes a plain entry, or all keys that a forgotten cluster left. */
+    /** Deletes a plain entry, or all keys that a removed cluster left. */
     public WriteOutcome deleteEntry(String key) {
         return append(new DeleteEntry(key));
     }
@@ -512,14 +524,14 @@ public final class WriteService {
         return append(new RecordNotified(revision));
     }
 
-    /** Makes the nodes observe the servers of a cluster. */
-    public WriteOutcome watch(String alias, Watch.Kind kind, List<HostPort> servers) {
-        return append(new WatchCluster(alias, kind, servers));
-    }
-
-    /** Ends {@link #watch}. */
-    public WriteOutcome unwatch(String alias) {
-        return append(new UnwatchCluster(alias));
+    /**
+     * As {@link ConfigureCluster}.
+     *
+     * @param cluster the state that the new settings were checked against
+     */
+    public WriteOutcome configure(RegisteredCluster cluster, @Nullable ClusterSettings next) {
+        return append(new ConfigureCluster(
+                cluster.alias(), cluster.master().address(), cluster.settings().orElse(null), next));
     }
 
     /** As {@link SetKnown}. */
@@ -532,57 +544,57 @@ public final class WriteService {
         return append(new BlankMaster(alias, revision, clock.millis()));
     }
 
-    /** As {@link SetObservedMaster}. */
-    public WriteOutcome publishObserved(String alias, HostPort master, long revision, String reason) {
+    /** As {@link SetDetectedMaster}. */
+    public WriteOutcome publishDetected(String alias, HostPort master, long revision, String reason) {
         Addresses addresses = resolve(List.of(master.host()));
         SetMaster command =
                 new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
-        return addresses.warn(append(new SetObservedMaster(command, revision)));
+        return addresses.warn(append(new SetDetectedMaster(command, revision)));
     }
 
     /**
-     * As {@link BeginMove}.
+     * As {@link BeginReparent}.
      *
-     * @param by the caller, for the failover history; may be empty
+     * @param by the caller, for the history; may be empty
      */
-    public WriteOutcome beginMove(String alias, long revision, Move move, String by) {
-        Command command = new BeginMove(alias, revision, move, clock.millis());
+    public WriteOutcome beginReparent(String alias, long revision, Reparent reparent, String by) {
+        Command command = new BeginReparent(alias, revision, reparent, clock.millis());
         return append(by.isEmpty() ? command : new Attributed(by, command));
     }
 
-    /** As {@link SetPolicy}. */
-    public WriteOutcome setPolicy(String alias, FailoverPolicy policy) {
-        return append(new SetPolicy(alias, policy));
+    /** As {@link Acknowledge}. */
+    public WriteOutcome acknowledge(String alias, @Nullable HostPort server) {
+        return append(new Acknowledge(alias, server));
+    }
+
+    /** As {@link SuspendFailover}. */
+    public WriteOutcome suspendFailover(String alias) {
+        return append(new SuspendFailover(alias));
     }
 
     /**
-     * Pauses automatic failovers for some time, or ends a pause.
+     * Begins or ends a pause of automatic failover, or the maintenance of a server.
      *
      * @param alias empty for all clusters
      * @param server in maintenance; null for the cluster
      * @param time zero ends it
      */
-    public WriteOutcome pause(String alias, @Nullable HostPort server, Duration time) {
+    public WriteOutcome pause(String alias, @Nullable HostPort server, Duration time, String reason) {
         long now = clock.millis();
-        return append(new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now));
+        return append(new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now, reason));
     }
 
-    /** As {@link Prefer}. */
-    public WriteOutcome prefer(String alias, List<HostPort> preferred, boolean isLocal) {
-        return append(new Prefer(alias, preferred, isLocal));
-    }
-
-    /** As {@link OpenMaster}. */
-    public WriteOutcome openMaster(String alias, long move, HostPort master, String reason) {
+    /** As {@link PromoteMaster}. */
+    public WriteOutcome promoteMaster(String alias, long reparent, HostPort master, String reason) {
         Addresses addresses = resolve(List.of(master.host()));
         SetMaster command =
                 new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
-        return addresses.warn(append(new OpenMaster(move, command)));
+        return addresses.warn(append(new PromoteMaster(reparent, command)));
     }
 
-    /** As {@link EndMove}. */
-    public WriteOutcome endMove(String alias, long move, List<HostPort> differing) {
-        return append(new EndMove(alias, move, differing));
+    /** As {@link EndReparent}. */
+    public WriteOutcome endReparent(String alias, long reparent, List<HostPort> errantServers) {
+        return append(new EndReparent(alias, reparent, errantServers));
     }
 
     /** Raises the epoch to at least this one and gives all write sets a revision of it. */
@@ -617,7 +629,7 @@ public final class WriteService {
     /**
      * Appends {@link BeginGroup} if the group has not written yet.
      *
-     * @return empty if the write can go on
+     * @return empty if the write can proceed
      */
     private Optional<WriteOutcome> beginGroup() {
         long term = log.status().term();

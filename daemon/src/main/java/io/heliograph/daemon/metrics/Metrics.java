@@ -6,7 +6,7 @@ import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.TopologyMonitor.Status;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.raft.RaftStatus;
 import io.micrometer.core.instrument.Counter;
@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Metrics of this node. {@code docs/metrics.md} describes each one.
+ * Metrics of this node. {@code docs/reference/metrics.md} describes each one.
  *
  * <p>Threads: any.
  */
@@ -72,13 +72,13 @@ public final class Metrics implements DeliveryMetrics {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Counter leaderChanges;
     private final MultiGauge conditions = MultiGauge.builder("heliograph.topology.condition")
-            .description("1 for each watched cluster with a condition")
+            .description("1 for each monitored cluster with a condition")
             .register(registry);
     private Supplier<Map<String, Status>> topology = Map::of;
     private final Map<MultiGauge, ToDoubleFunction<StoreStatus>> storeGauges = new LinkedHashMap<>();
     private Supplier<List<StoreStatus>> stores = List::of;
     private final long started = System.currentTimeMillis();
-    private Supplier<List<Failover>> failovers = List::of;
+    private Supplier<List<MasterChange>> masterChanges = List::of;
     private LongSupplier rejectedLogins = () -> 0;
     private long countedRevision;
     private final List<Counter> uncounted = new ArrayList<>();
@@ -115,7 +115,7 @@ public final class Metrics implements DeliveryMetrics {
 
     private Counter notifications(String result) {
         return Counter.builder("heliograph.notifications")
-                .description("Notifications that receivers have accepted, or rejected for good")
+                .description("Notifications that receivers have accepted, or permanently rejected")
                 .tags("result", result)
                 .register(registry);
     }
@@ -196,7 +196,7 @@ public final class Metrics implements DeliveryMetrics {
     }
 
     /**
-     * Adds the conditions of watched clusters.
+     * Adds the conditions of monitored clusters.
      *
      * @param conditions by alias
      */
@@ -243,27 +243,27 @@ public final class Metrics implements DeliveryMetrics {
     }
 
     /**
-     * Adds the number of failovers since this node started.
+     * Adds the number of master changes since this node started.
      *
      * @param history oldest first
      */
-    public synchronized void watchFailovers(Supplier<List<Failover>> history) {
-        failovers = history;
+    public synchronized void watchHistory(Supplier<List<MasterChange>> history) {
+        masterChanges = history;
     }
 
     /**
-     * A failover counts from the second scrape on: Prometheus does not see the increase of a counter that first appears with 1.
+     * A change is counted one scrape after its series is created: Prometheus does not see the increase of a counter that first appears with 1.
      */
-    private synchronized void updateFailovers() {
+    private synchronized void updateMasterChanges() {
         uncounted.forEach(Counter::increment);
         uncounted.clear();
-        for (Failover failover : failovers.get()) {
-            if (failover.revision().value() > countedRevision && failover.decidedAt() >= started) {
-                countedRevision = failover.revision().value();
-                uncounted.add(Counter.builder("heliograph.failovers")
-                        .description("New masters, by the name of the caller")
-                        .tags("cluster", failover.alias())
-                        .tags("by", failover.by().isEmpty() ? "heliograph" : failover.by())
+        for (MasterChange change : masterChanges.get()) {
+            if (change.revision().value() > countedRevision && change.decidedAt() >= started) {
+                countedRevision = change.revision().value();
+                uncounted.add(Counter.builder("heliograph.master.changes")
+                        .description("Master changes, by kind and by the name of the caller")
+                        .tags("cluster", change.alias(), "kind", change.kind().text())
+                        .tags("by", change.by().isEmpty() ? "heliograph" : change.by())
                         .register(registry));
             }
         }
@@ -324,8 +324,8 @@ public final class Metrics implements DeliveryMetrics {
 
     @Override
     public void arrived(String store, Duration duration) {
-        Timer.builder("heliograph.failover.delivery")
-                .description("Time from the decision on a new master until the store had it")
+        Timer.builder("heliograph.master.delivery")
+                .description("Time from a master change until its delivery to the store")
                 .tags("store", store)
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry)
@@ -346,7 +346,7 @@ public final class Metrics implements DeliveryMetrics {
     public String scrape() {
         updateStores();
         updateTopology();
-        updateFailovers();
+        updateMasterChanges();
         return registry.scrape();
     }
 }

@@ -23,7 +23,7 @@ public final class Bootstrap {
                 .members()
                 .forEach((id, member) -> members.put(id, new GroupMember(id, member.raft(), member.http(), true)));
         return new RaftSettings(
-                configuration.cluster(),
+                configuration.group(),
                 configuration.node().id(),
                 members,
                 configuration.raft().listen(),
@@ -41,7 +41,7 @@ public final class Bootstrap {
     public static List<String> run(Configuration configuration) throws StartupException {
         try (DataDirectory directory = DataDirectory.open(
                 configuration.node().dataDir(),
-                configuration.cluster(),
+                configuration.group(),
                 configuration.node().id())) {
             return OfflineRaftDirectory.bootstrap(settings(configuration, directory));
         } catch (CorruptLogException e) {

@@ -38,7 +38,7 @@ public final class DataDirectory implements AutoCloseable {
      * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be read; with
      *     {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or changed, if it has the format of another version
      */
-    public static DataDirectory open(Path directory, String cluster, String node) throws StartupException {
+    public static DataDirectory open(Path directory, String groupName, String node) throws StartupException {
         Path identity = directory.resolve("node.json");
         // before the lock, which creates a file
         if (Files.exists(identity)) {
@@ -49,9 +49,9 @@ public final class DataDirectory implements AutoCloseable {
         FileChannel channel = lock(directory);
         try {
             if (Files.exists(identity)) {
-                checkOwner(identity, cluster, node);
+                checkOwner(identity, groupName, node);
             } else {
-                write(identity, cluster, node);
+                write(identity, groupName, node);
             }
             return new DataDirectory(directory, channel);
         } catch (StartupException e) {
@@ -62,7 +62,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private static FileChannel lock(Path directory) throws StartupException {
         try {
-            // it holds everything that the API shows only to administrators
+            // owner only: it holds data that the API shows only to administrators
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             FileChannel channel =
@@ -101,7 +101,7 @@ public final class DataDirectory implements AutoCloseable {
                     FailStop.UNSUPPORTED_FORMAT,
                     "data directory " + identity.getParent()
                             + " is from a development build before 0.1.0, which this version"
-                            + " cannot read; nothing was changed. Move it away and create a new group (docs/upgrading.md)");
+                            + " cannot read; nothing was changed. Move it away and create a new group (docs/how-to/upgrading.md)");
         }
         if (format > FORMAT) {
             throw new StartupException(
@@ -111,21 +111,21 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void checkOwner(Path identity, String cluster, String node) throws StartupException {
+    private static void checkOwner(Path identity, String groupName, String node) throws StartupException {
         JsonNode found = read(identity);
-        String foundCluster = found.path("cluster").asText();
+        String foundGroup = found.path("cluster").asText();
         String foundNode = found.path("id").asText();
-        if (!foundCluster.equals(cluster) || !foundNode.equals(node)) {
+        if (!foundGroup.equals(groupName) || !foundNode.equals(node)) {
             throw new StartupException(
                     1,
                     String.format(
                             Locale.ROOT,
-                            "data directory %s belongs to node '%s' of cluster '%s', not to node '%s' of cluster '%s'",
+                            "data directory %s belongs to node '%s' of group '%s', not to node '%s' of group '%s'",
                             identity.getParent(),
                             foundNode,
-                            foundCluster,
+                            foundGroup,
                             node,
-                            cluster));
+                            groupName));
         }
     }
 
@@ -161,10 +161,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void write(Path identity, String cluster, String node) throws StartupException {
+    private static void write(Path identity, String groupName, String node) throws StartupException {
         String text = new ObjectMapper()
                 .createObjectNode()
-                .put("cluster", cluster)
+                .put("cluster", groupName)
                 .put("id", node)
                 .put("format", FORMAT)
                 .toPrettyString();

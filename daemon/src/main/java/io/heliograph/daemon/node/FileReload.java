@@ -36,7 +36,7 @@ public final class FileReload implements Reload {
 
     /**
      * @param running configuration that this node started with
-     * @param snapshotDelay sets the delay of snapshots after a failover
+     * @param snapshotDelay sets the delay of snapshots after a change of master
      * @param logging applies log settings
      */
     public FileReload(

@@ -4,7 +4,7 @@ import io.heliograph.raft.FailStop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Ends this process without shutdown hooks: after corruption, nothing that they do can be trusted. */
+/** Halts the process without running shutdown hooks, which cannot be trusted after corruption. */
 public final class ProcessFailStop implements FailStop {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProcessFailStop.class);

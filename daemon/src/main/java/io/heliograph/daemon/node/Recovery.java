@@ -17,13 +17,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * Bootstraps a new group with the state of an old one that lost its majority for good ({@code heliograph snapshot restore}).
+ * Bootstraps a new group with the state of an old one that lost its majority permanently ({@code heliograph snapshot
+ * restore}).
  *
- * <p>The new group has a higher epoch: its revisions are newer than all revisions of the old group. Nodes of the old group that
- * return detect that they are superseded.
+ * <p>The new group has a higher epoch: its revisions are newer than all revisions of the old group. Nodes of the old
+ * group that return detect that they are superseded.
  *
- * <p>Nothing is deleted. The new log is completely written and fsynced as {@code raft.new} before the directories are renamed.
- * A crash in between leaves either the old directory unchanged or a complete {@code raft.new}.
+ * <p>Nothing is deleted. The new log is completely written and fsynced as {@code raft.new} before the directories are
+ * renamed. A crash in between leaves either the old directory unchanged or a complete {@code raft.new}.
  */
 public final class Recovery {
 
@@ -48,7 +49,7 @@ public final class Recovery {
      * @param digest the {@code stateDigest} of nodes at that index
      * @param clusters number of registered clusters
      * @param keys number of keys
-     * @param failovers number of failovers in the history
+     * @param failovers number of master changes in the history
      */
     public record Contents(
             long index,
@@ -65,30 +66,30 @@ public final class Recovery {
 
     private Recovery(Configuration configuration) {
         this.configuration = configuration;
-        this.machine = new StateMachine(configuration.cluster(), new StateListener() {});
+        this.machine = new StateMachine(configuration.group(), new StateListener() {});
     }
 
     /**
      * Restores from this node's own data directory. The server must be stopped.
      *
-     * @param mayDivide whether to do so although a majority of the others works
+     * @param allowSplit whether to restore even though a majority of the other nodes is running, which splits the group
      * @throws StartupException if it fails; nothing has changed then
      */
-    public static Report fromSurvivor(Configuration configuration, boolean mayDivide) throws StartupException {
+    public static Report fromSurvivor(Configuration configuration, boolean allowSplit) throws StartupException {
         Recovery recovery = new Recovery(configuration);
         return recovery.run(
-                mayDivide, raft -> OfflineRaftDirectory.read(raft, new StateMachineAdapter(recovery.machine)));
+                allowSplit, raft -> OfflineRaftDirectory.read(raft, new StateMachineAdapter(recovery.machine)));
     }
 
     /**
      * Restores from a saved snapshot. The node must be new, or never have been a member.
      *
-     * @param mayDivide whether to do so although a majority of the others works
+     * @param allowSplit whether to restore even though a majority of the other nodes is running, which splits the group
      * @throws StartupException if it fails; nothing has changed then
      */
-    public static Report fromFile(Configuration configuration, Path file, boolean mayDivide) throws StartupException {
+    public static Report fromFile(Configuration configuration, Path file, boolean allowSplit) throws StartupException {
         Recovery recovery = new Recovery(configuration);
-        return recovery.run(mayDivide, raft -> {
+        return recovery.run(allowSplit, raft -> {
             if (OfflineRaftDirectory.wasMember(raft)) {
                 throw new IOException(raft + " holds a log of its own; move "
                         + configuration.node().dataDir() + " away first, or restore from that log (--survivor)");
@@ -100,11 +101,11 @@ public final class Recovery {
     /**
      * Reads a saved snapshot.
      *
-     * @param cluster name of the cluster that it must belong to
+     * @param groupName name of the group that the snapshot must belong to
      * @throws IOException if it cannot be read; the message is one line
      */
-    public static Contents inspect(String cluster, Path file) throws IOException {
-        StateMachine machine = new StateMachine(cluster, new StateListener() {});
+    public static Contents inspect(String groupName, Path file) throws IOException {
+        StateMachine machine = new StateMachine(groupName, new StateListener() {});
         try {
             LogState position =
                     OfflineRaftDirectory.inspect(Files.readAllBytes(file), new StateMachineAdapter(machine));
@@ -117,7 +118,7 @@ public final class Recovery {
                     machine.digest(),
                     state.clusters().all().size(),
                     keys(state),
-                    state.failovers().all().size());
+                    state.history().all().size());
         } catch (SnapshotException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -128,10 +129,10 @@ public final class Recovery {
         LogState read(Path raft) throws IOException, CorruptLogException;
     }
 
-    private Report run(boolean mayDivide, StateSource source) throws StartupException {
+    private Report run(boolean allowSplit, StateSource source) throws StartupException {
         String id = configuration.node().id();
         Path dataDir = configuration.node().dataDir();
-        try (DataDirectory directory = DataDirectory.open(dataDir, configuration.cluster(), id)) {
+        try (DataDirectory directory = DataDirectory.open(dataDir, configuration.group(), id)) {
             Path raft = directory.raft();
             Path created = dataDir.resolve("raft.new");
             if (Files.exists(created)) {
@@ -142,13 +143,13 @@ public final class Recovery {
                                         ? "it is complete: rename it to " + raft + " and start the server"
                                         : "delete it and try again"));
             }
-            List<String> others = mayDivide
+            List<String> others = allowSplit
                     ? List.of()
                     : OfflineRaftDirectory.workingMajority(Bootstrap.settings(configuration, directory));
             if (!others.isEmpty()) {
                 throw new IOException(
                         others + " run, and can accept writes without this node; to let it join them, move " + dataDir
-                                + " away and start it. To lose their writes, add --although-others-work");
+                                + " away and start it. To lose their writes, add --ignore-running-members");
             }
             LogState read = source.read(raft);
             LogState found = read.group() == 0 ? read.of(machine.state().group()) : read;

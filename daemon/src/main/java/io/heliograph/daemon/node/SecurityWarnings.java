@@ -5,18 +5,18 @@ import io.heliograph.daemon.config.Loopback;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Warnings about a valid configuration: settings with which strangers can change masters. */
+/** Warnings about valid but insecure settings, with which unauthorized clients can change masters. */
 public final class SecurityWarnings {
 
     private SecurityWarnings() {}
 
-    /** One line for each. */
+    /** Returns one line per insecure setting. */
     public static List<String> of(Configuration configuration) {
         List<String> warnings = new ArrayList<>();
         Configuration.Raft raft = configuration.raft();
         if (raft.tls() == null && !Loopback.isLoopback(raft.listen())) {
             warnings.add("NO ENCRYPTION BETWEEN NODES: anyone who can reach raft.listen " + raft.listen()
-                    + " can read and change every master; set raft.tls on every node, see docs/tls.md");
+                    + " can read and change every master; set raft.tls on every node, see docs/how-to/tls.md");
         }
         Configuration.Http http = configuration.http();
         if (Loopback.isLoopback(http.listen())) {
@@ -24,11 +24,11 @@ public final class SecurityWarnings {
         }
         if (http.auth() == null) {
             warnings.add("NO AUTHENTICATION: anyone who can reach http.listen " + http.listen()
-                    + " can change every master; set http.auth, see docs/access.md");
+                    + " can change every master; set http.auth, see docs/how-to/access.md");
         } else if (http.tls() == null) {
             warnings.add("TOKENS SENT WITHOUT ENCRYPTION: anyone who can read the network traffic of http.listen "
                     + http.listen() + " can use the tokens; set http.tls, or put a proxy with TLS in front of a"
-                    + " loopback address, see docs/access.md");
+                    + " loopback address, see docs/how-to/access.md");
         }
         return warnings;
     }

@@ -19,27 +19,30 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the {@link NodeWarning}s of this node: reads the configuration as the next start would, and all certificates that it names.
- * Changes nothing.
+ * Finds the {@link NodeWarning}s of this node: reads the configuration as the next start would, and all certificates
+ * that it names. Changes nothing.
  *
- * <p>Threads: one calls {@link #round}; {@link #warnings} any.
+ * <p>Threads: one thread calls {@link #round}; any thread may call {@link #warnings}.
  */
 public final class SelfCheck {
 
     public static final Duration PAUSE = Duration.ofSeconds(1);
 
-    private static final Duration NOTICE = Duration.ofDays(14);
+    private static final Duration EXPIRY_NOTICE = Duration.ofDays(14);
     /** Files are also read without a new modification time, because their permissions can change. */
-    private static final Duration REREAD = Duration.ofMinutes(5);
-    /** These keys change with the members, whom the group knows from its log. A restart at that time could cost the majority. */
-    private static final Set<String> OF_MEMBERS = Set.of("raft.members", "http.hosts");
+    private static final Duration REREAD_INTERVAL = Duration.ofMinutes(5);
+    /**
+     * Keys that change with the membership, which the node learns from the log. They need no restart, and a restart
+     * during a membership change could cost the quorum.
+     */
+    private static final Set<String> MEMBERSHIP_KEYS = Set.of("raft.members", "http.hosts");
 
     private record Certificate(Path file, Instant begin, Instant end) {
 
-        /** A certificate of a few days is renewed automatically: only the last tenth of its life is a problem. */
+        /** Short-lived certificates are renewed automatically, so warn only in the last tenth of the lifetime. */
         boolean isDue(Instant now) {
             Duration left = Duration.between(now, end);
-            return left.compareTo(NOTICE) < 0
+            return left.compareTo(EXPIRY_NOTICE) < 0
                     && left.compareTo(Duration.between(begin, end).dividedBy(10)) < 0;
         }
     }
@@ -69,22 +72,23 @@ public final class SelfCheck {
         this.latest = running;
         this.changes = watch(file, running);
         this.certificates = certificates(running);
-        this.nextRead = clock.instant().plus(REREAD);
+        this.nextRead = clock.instant().plus(REREAD_INTERVAL);
     }
 
-    /** At most one about certificates, and one about the configuration. */
+    /** Returns at most one warning about certificates and one about the configuration. */
     public List<NodeWarning> warnings() {
         return warnings;
     }
 
+    /** Rereads the files if necessary, and updates the warnings. Call it every {@link #PAUSE}. */
     public void round() {
         Instant now = clock.instant();
         // an error can end without a change of a known file, for example when a missing one is created
         if (changes.haveChanged() || !errors.isEmpty() || now.isAfter(nextRead)) {
-            nextRead = now.plus(REREAD);
+            nextRead = now.plus(REREAD_INTERVAL);
             read();
         }
-        warnings = Stream.of(ofCertificates(now), ofConfiguration())
+        warnings = Stream.of(certificateWarning(now), configurationWarning())
                 .flatMap(Optional::stream)
                 .toList();
     }
@@ -97,7 +101,7 @@ public final class SelfCheck {
             }
             latest = next;
             needingRestart = running.needingRestart(next).stream()
-                    .filter(key -> !OF_MEMBERS.contains(key))
+                    .filter(key -> !MEMBERSHIP_KEYS.contains(key))
                     .toList();
             errors = List.of();
         } catch (ConfigurationException e) {
@@ -131,24 +135,24 @@ public final class SelfCheck {
                             each.getNotBefore().toInstant(),
                             each.getNotAfter().toInstant()));
         } catch (IOException e) {
-            return Stream.of(); // an error of the configuration
+            return Stream.of(); // reported as a configuration error
         }
     }
 
-    private Optional<NodeWarning> ofCertificates(Instant now) {
+    private Optional<NodeWarning> certificateWarning(Instant now) {
         return certificates.stream()
                 .filter(certificate -> certificate.isDue(now))
                 .findFirst()
                 .map(certificate -> new NodeWarning(
                         now.isAfter(certificate.end) ? Kind.CERTIFICATE_EXPIRED : Kind.CERTIFICATE_EXPIRES,
                         certificate.file + " is not valid after " + certificate.end
-                                + "; renew it as docs/tls.md describes, then reload the node",
+                                + "; renew it as docs/how-to/tls.md describes, then reload the node",
                         ""));
     }
 
-    private Optional<NodeWarning> ofConfiguration() {
+    private Optional<NodeWarning> configurationWarning() {
         if (!errors.isEmpty()) {
-            // only the place: key and message can quote a secret
+            // report only the location: key and message can quote a secret
             return Optional.of(new NodeWarning(
                     Kind.CONFIGURATION_INVALID,
                     "the node runs, but would not start again; on its machine, correct "

@@ -15,7 +15,7 @@ public final class SighupHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(SighupHandler.class);
 
-    /** At most one signal that waits for its run. It covers all that follow until the run starts. */
+    /** Holds at most one pending signal; further signals are coalesced until the task starts. */
     private final BlockingQueue<String> waiting = new ArrayBlockingQueue<>(1);
 
     /** Registers the handler: SIGHUP no longer ends the process. */

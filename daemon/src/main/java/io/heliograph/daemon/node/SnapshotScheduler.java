@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotScheduler implements AutoCloseable {
 
-    /** Number of entries since the last snapshot that trigger a snapshot without a failover. */
+    /** Number of entries since the last snapshot that trigger a snapshot without a change of master. */
     static final long MAX_ENTRIES = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
@@ -50,7 +50,7 @@ public final class SnapshotScheduler implements AutoCloseable {
         delay = next;
     }
 
-    /** Reports that a master changed at this index of the log. Returns at once. */
+    /** Reports that a master changed at this index of the log. Does not block. */
     public void masterChanged(long index) {
         latestChange.accumulateAndGet(index, Math::max);
         schedule(delay);
@@ -70,10 +70,10 @@ public final class SnapshotScheduler implements AutoCloseable {
         }
         snapshot().whenComplete((index, error) -> {
             if (error != null) {
-                LOG.warn("Snapshot after a change of a master failed: {}; retrying", error.getMessage());
+                LOG.warn("Snapshot after a change of master failed: {}; retrying", error.getMessage());
                 schedule(RETRY);
             } else if (index < target) {
-                LOG.warn("Snapshot at index {} does not cover the change of a master at {}; retrying", index, target);
+                LOG.warn("Snapshot at index {} does not cover the change of master at {}; retrying", index, target);
                 schedule(RETRY);
             }
         });

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a task once this node has applied every entry that was committed before it started. Until then its state can be as old
- * as its last stop. Waits on a thread of its own.
+ * Runs a task once this node has applied every entry that was committed before it started. Until then its state may
+ * date from its last shutdown. Waits on a thread of its own.
  */
 public final class StartupCatchUp implements AutoCloseable {
 

@@ -4,17 +4,17 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Messages to systemd, if it has started this node. Java cannot send the datagram itself. */
+/** Reports to systemd, if it started this node, through {@code systemd-notify}: Java has no Unix datagram sockets. */
 public final class Systemd {
 
     private static final Logger LOG = LoggerFactory.getLogger(Systemd.class);
 
-    /** Lets {@code systemctl start} return: this node accepts requests. */
+    /** Reports that this node accepts requests, which lets {@code systemctl start} return. */
     public static void ready() {
         send("--ready");
     }
 
-    /** Shown by {@code systemctl status}. */
+    /** Sets the text that {@code systemctl status} shows. */
     static void status(String text) {
         send("--status=" + text);
     }
@@ -29,7 +29,7 @@ public final class Systemd {
             try {
                 new ProcessBuilder("systemd-notify", argument).inheritIO().start();
             } catch (IOException e) {
-                LOG.warn("Cannot notify systemd, which ends nodes that never do: {}", e.getMessage());
+                LOG.warn("Cannot notify systemd; it stops a node that does not report readiness: {}", e.getMessage());
             }
         }
     }

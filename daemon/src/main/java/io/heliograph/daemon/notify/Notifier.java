@@ -6,7 +6,7 @@ import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.topology.Condition.Severity;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.ReplicatedLog;
 import java.io.IOException;
@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an event for each failover, and when a watched cluster, a node or a store gets or loses a condition. Only the leader sends, and tries again until
- * the receiver accepts. The group remembers the newest failover that all receivers have accepted, so that the next leader goes on from
- * there; it may repeat the last ones. A new leader repeats the current conditions.
+ * Sends an event for each master change, and when the condition of a monitored cluster, a node or a store changes. Only
+ * the leader sends, and it retries until the receiver accepts. Delivery is at least once: the Raft log records the
+ * newest master change that all receivers have accepted, and the next leader resumes from there. A new leader also
+ * repeats the current conditions.
  *
  * <p>Threads: one, which calls {@link #round}. Each receiver has a notifier and a thread of its own.
  */
@@ -36,28 +37,28 @@ public final class Notifier {
 
     public static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Older failovers are no news, for example when a group gets its first receiver. */
-    private static final Duration NEWS = Duration.ofHours(1);
-    /** A condition that ends sooner needs nobody. */
-    private static final Duration LASTING = Duration.ofSeconds(10);
-    /** Longest pause after failed attempts. */
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
+    /** Older master changes are not sent, for example when a group gets its first receiver. */
+    private static final Duration MAX_EVENT_AGE = Duration.ofHours(1);
+    /** A condition that ends sooner is not sent. */
+    private static final Duration MIN_CONDITION_DURATION = Duration.ofSeconds(10);
+    /** Upper bound of the exponential backoff. */
+    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
 
     private static final String NONE = "none";
     private static final String UNKNOWN = "unknown";
-    private static final Problem SOLVED = new Problem(NONE, Severity.OK, "all is well again", "");
+    private static final Problem RESOLVED = new Problem(NONE, Severity.OK, "all is well again", "");
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
 
     /** Where events go. */
     public interface Receiver {
         /**
-         * @throws RejectedException if it never accepts this event
+         * @throws RejectedException if the receiver permanently rejects this event
          * @throws IOException if the event was not accepted; it is sent again later
          */
         void accept(ObjectNode event) throws IOException;
     }
 
-    /** The receiver does not want an event. It gets the next one. */
+    /** A permanent rejection: the event is dropped, and the next one is sent. */
     static final class RejectedException extends IOException {
         RejectedException(String message) {
             super(message);
@@ -73,20 +74,20 @@ public final class Notifier {
     private final Receiver receiver;
     private final InstantSource clock;
     private final Consumer<Boolean> sent;
-    /** What this leader has sent. */
-    private final Map<Subject, String> told = new HashMap<>();
+    /** The last condition that this leader has sent for each subject. */
+    private final Map<Subject, String> reported = new HashMap<>();
 
     private final Map<Subject, Seen> seen = new HashMap<>();
-    /** The newest failover that each receiver has accepted. */
+    /** Revision of the newest master change that each receiver has accepted. */
     private final Map<Receiver, Long> accepted;
 
     private long newest;
     private int failures;
-    private Instant nextTry = Instant.EPOCH;
+    private Instant nextAttempt = Instant.EPOCH;
 
     /**
      * @param accepted shared by the notifiers of all receivers; a concurrent map
-     * @param sent learns of each event whether it was accepted, or rejected for good
+     * @param sent called for each event, with true if it was accepted, and false if it was permanently rejected
      */
     public Notifier(
             ReplicatedLog log,
@@ -108,55 +109,55 @@ public final class Notifier {
         this.sent = sent;
     }
 
-    /** Sends what is new. */
+    /** Sends all pending events if this node is the leader. Blocks while the receiver runs; failures are retried in a later call. */
     public void round() {
         if (!log.status().isLeader()) {
-            // if this node leads next, it tells how these went on
-            told.clear();
-            problems.all().keySet().forEach(subject -> told.put(subject, UNKNOWN));
+            // if this node becomes the leader, it must report whether these conditions have ended
+            reported.clear();
+            problems.all().keySet().forEach(subject -> reported.put(subject, UNKNOWN));
             seen.clear();
             return;
         }
         Instant now = clock.instant();
-        if (now.isBefore(nextTry)) {
+        if (now.isBefore(nextAttempt)) {
             return;
         }
         try {
-            tellFailovers(now);
-            tellConditions(now);
+            sendMasterChanges(now);
+            sendConditions(now);
             failures = 0;
         } catch (IOException | RuntimeException e) {
-            Duration pause = Duration.ofSeconds(1L << Math.min(failures, 6));
-            nextTry = now.plus(pause.compareTo(PATIENCE) < 0 ? pause : PATIENCE);
+            Duration backoff = Duration.ofSeconds(1L << Math.min(failures, 6));
+            nextAttempt = now.plus(backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF);
             if (failures++ == 0) {
-                LOG.warn("Cannot send a notification; trying again: {}", e.toString());
+                LOG.warn("Cannot send a notification; retrying: {}", e.toString());
             }
         }
     }
 
-    private void tellFailovers(Instant now) throws IOException {
+    private void sendMasterChanges(Instant now) throws IOException {
         newest = Math.max(newest, state.get().notified());
         long before = newest;
-        List<Failover> news = new ArrayList<>(state.get().failovers().all());
-        news.removeIf(failover -> failover.revision().value() <= before);
+        List<MasterChange> pending = new ArrayList<>(state.get().history().all());
+        pending.removeIf(change -> change.revision().value() <= before);
         try {
-            for (Failover failover : news) {
-                Instant time = Instant.ofEpochMilli(failover.decidedAt());
-                if (Duration.between(time, now).compareTo(NEWS) < 0) {
-                    send(event("failover", new Subject(Subject.CLUSTER, failover.alias()))
+            for (MasterChange change : pending) {
+                Instant time = Instant.ofEpochMilli(change.decidedAt());
+                if (Duration.between(time, now).compareTo(MAX_EVENT_AGE) < 0) {
+                    send(event("master-changed", new Subject(Subject.CLUSTER, change.alias()))
+                            .put("kind", change.kind().text())
                             .put(
                                     "text",
-                                    failover.alias() + ": the master is " + failover.to() + " now; before, it was "
-                                            + failover.from()
-                                            + (failover.reason().isEmpty() ? "" : " (" + failover.reason() + ")"))
-                            .put("from", failover.from().toString())
-                            .put("to", failover.to().toString())
-                            .put("by", failover.by())
-                            .put("reason", failover.reason())
-                            .put("revision", failover.revision().value())
+                                    change.alias() + ": master changed from " + change.from() + " to " + change.to()
+                                            + " (" + cause(change) + ")")
+                            .put("from", change.from().toString())
+                            .put("to", change.to().toString())
+                            .put("by", change.by())
+                            .put("reason", change.reason())
+                            .put("revision", change.revision().value())
                             .put("time", time.toString()));
                 }
-                newest = failover.revision().value();
+                newest = change.revision().value();
             }
         } finally {
             accepted.put(receiver, newest);
@@ -167,24 +168,30 @@ public final class Notifier {
         }
     }
 
-    private void tellConditions(Instant now) throws IOException {
+    /** The kind, and the reason unless it only repeats the kind, as the default reason of a switchover does. */
+    private static String cause(MasterChange change) {
+        String kind = change.kind().text();
+        return change.reason().isEmpty() || change.reason().equals(kind) ? kind : kind + ": " + change.reason();
+    }
+
+    private void sendConditions(Instant now) throws IOException {
         Map<Subject, Problem> current = problems.all();
         Set<Subject> subjects = new HashSet<>(current.keySet());
-        subjects.addAll(told.keySet());
+        subjects.addAll(reported.keySet());
         seen.keySet().retainAll(subjects);
         for (Subject subject : subjects) {
-            Problem problem = current.getOrDefault(subject, SOLVED);
+            Problem problem = current.getOrDefault(subject, RESOLVED);
             Seen last = seen.get(subject);
             if (last == null || !last.condition().equals(problem.condition())) {
                 last = new Seen(problem.condition(), now);
                 seen.put(subject, last);
             }
-            if (!problem.condition().equals(told.getOrDefault(subject, NONE))
-                    && Duration.between(last.since(), now).compareTo(LASTING) >= 0) {
+            if (!problem.condition().equals(reported.getOrDefault(subject, NONE))
+                    && Duration.between(last.since(), now).compareTo(MIN_CONDITION_DURATION) >= 0) {
                 send(event("condition", subject)
                         .put(
                                 "text",
-                                (problem.equals(SOLVED)
+                                (problem.equals(RESOLVED)
                                                 ? subject.name() + ": " + problem.message()
                                                 : subject.sentence(problem.message()))
                                         + (problem.command().isEmpty() ? "" : ". Run: " + problem.command()))
@@ -193,10 +200,10 @@ public final class Notifier {
                         .put("message", problem.message())
                         .put("command", problem.command())
                         .put("time", last.since().toString()));
-                told.put(subject, problem.condition());
+                reported.put(subject, problem.condition());
             }
         }
-        told.values().removeIf(NONE::equals);
+        reported.values().removeIf(NONE::equals);
     }
 
     private void send(ObjectNode event) throws IOException {

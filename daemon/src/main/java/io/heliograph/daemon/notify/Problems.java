@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What is wrong with watched clusters, nodes and stores, as far as this node knows.
+ * The current problems of monitored clusters, nodes and stores, as this node sees them.
  *
  * <p>Threads: any; one calls {@link #refresh}.
  */
@@ -37,8 +37,8 @@ public final class Problems {
 
     /**
      * @param condition a short name
-     * @param message one sentence; of a node or a store, it goes on after the name
-     * @param command one that helps; empty if there is none
+     * @param message one sentence; for a node or a store, without its subject, such as {@code is down}
+     * @param command the suggested command; empty if there is none
      */
     public record Problem(String condition, Severity severity, String message, String command) {}
 
@@ -49,7 +49,7 @@ public final class Problems {
 
     /**
      * @param clusters those with a condition, by alias
-     * @param nodes asks all nodes, which can take seconds
+     * @param nodes queries all nodes, which can take seconds
      */
     public Problems(ReplicatedLog log, Supplier<Map<String, Status>> clusters, Supplier<Map<Subject, Problem>> nodes) {
         this.log = log;
@@ -57,11 +57,11 @@ public final class Problems {
         this.nodes = nodes;
     }
 
-    /** Without a leader, each node sees others: the last problems that the group saw are not over. */
+    /** Queries all nodes. Without a quorum, the previous problems are kept, because this node's view is incomplete. */
     public void refresh() {
         if (log.status().hasQuorum()) {
             Map<Subject, Problem> next = new HashMap<>(nodes.get());
-            // nobody knows the stores of a silent node
+            // the state of an unreachable node's stores is unknown, so keep their problems
             ofNodes.forEach((subject, problem) -> {
                 if (next.containsKey(subject.node())) {
                     next.putIfAbsent(subject, problem);

@@ -28,21 +28,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** The program and the URL that the configuration names. */
+/** The configured receivers of notifications: a command, and a webhook. */
 public final class Receivers {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    /** Responses that ask to try again: timeout, too early, too many requests. */
-    private static final Set<Integer> LATER = Set.of(408, 425, 429);
+    /** Client errors that are retried: timeout, too early, too many requests. */
+    private static final Set<Integer> RETRYABLE_STATUSES = Set.of(408, 425, 429);
 
-    /** PagerDuty rejects a longer one. */
+    /** PagerDuty rejects a longer summary. */
     private static final int MAX_SUMMARY = 1024;
 
-    private static final String VARIABLE = "HELIOGRAPH_EVENT_";
+    private static final String ENV_PREFIX = "HELIOGRAPH_EVENT_";
 
     private Receivers() {}
 
-    /** A receiver that is down does not delay the other one. */
+    /** One receiver for each configured destination, so that one that is down does not delay the other. */
     public static List<Notifier.Receiver> of(Configuration.Notifications settings) {
         List<Notifier.Receiver> receivers = new ArrayList<>();
         Path command = settings.command();
@@ -72,7 +72,7 @@ public final class Receivers {
         }
     }
 
-    /** What the receiver understands; null for an event that it does not need. */
+    /** The request body in the receiver's format; null for an event that is not sent in this format. */
     static @Nullable ObjectNode body(NotificationForm form, ObjectNode event, @Nullable SecretFile secret) {
         String text = event.path("text").asText();
         String severity = event.path("severity").asText();
@@ -98,15 +98,15 @@ public final class Receivers {
                 yield body;
             }
             case PAGERDUTY -> {
-                // a failover needs nobody: there is nothing to resolve
+                // a master change is not an incident: nothing would resolve it
                 if (severity.isEmpty()) {
                     yield null;
                 }
-                boolean isOver = severity.equals("ok");
+                boolean isResolved = severity.equals("ok");
                 body.put("routing_key", secret == null ? "" : secret.get())
-                        .put("event_action", isOver ? "resolve" : "trigger")
+                        .put("event_action", isResolved ? "resolve" : "trigger")
                         .put("dedup_key", "heliograph/" + (event.has("node") ? "node/" : "") + subject);
-                if (!isOver) {
+                if (!isResolved) {
                     body.putObject("payload")
                             .put("summary", text.substring(0, Math.min(text.length(), MAX_SUMMARY)))
                             .put("source", subject)
@@ -120,7 +120,7 @@ public final class Receivers {
     /**
      * Sends a test to each receiver.
      *
-     * @return by name, why it was not accepted; empty if it was
+     * @return the error by receiver; an empty string if the receiver accepted the test
      */
     public static Map<String, String> test(Configuration.Notifications settings) {
         Map<String, String> results = new LinkedHashMap<>();
@@ -153,7 +153,7 @@ public final class Receivers {
                 .redirectError(ProcessBuilder.Redirect.DISCARD);
         event.properties().forEach(field -> builder.environment()
                 .put(
-                        VARIABLE + field.getKey().toUpperCase(Locale.ROOT),
+                        ENV_PREFIX + field.getKey().toUpperCase(Locale.ROOT),
                         field.getValue().asText().replace("\0", "")));
         Process process = builder.start();
         try (OutputStream input = process.getOutputStream()) {
@@ -190,8 +190,8 @@ public final class Receivers {
                 http.sendAsync(builder.build(), HttpResponse.BodyHandlers.discarding());
         try {
             int status = response.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).statusCode();
-            boolean isFinal = status >= 400 && status < 500 && !LATER.contains(status);
-            if (isFinal) {
+            boolean isPermanent = status >= 400 && status < 500 && !RETRYABLE_STATUSES.contains(status);
+            if (isPermanent) {
                 throw new Notifier.RejectedException(url.getHost() + " responded with status " + status);
             } else if (status >= 300) {
                 throw new IOException(url.getHost() + " responded with status " + status);

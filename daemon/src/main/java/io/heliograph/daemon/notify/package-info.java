@@ -1,4 +1,4 @@
-/** Tells people and programs of failovers and of conditions. */
+/** Sends notifications of master changes and conditions. */
 @NullMarked
 package io.heliograph.daemon.notify;
 

@@ -103,7 +103,7 @@ final class DatacenterDiscovery implements AutoCloseable {
         thread.interrupt();
     }
 
-    /** Stands for the datacenters until they are known. */
+    /** Represents the datacenters until they are discovered. */
     private final class PlaceholderStore implements StoreAdapter {
 
         @Override

@@ -158,12 +158,12 @@ public final class StoreManager implements AutoCloseable {
         open.values().forEach(OpenStore::stop);
     }
 
-    /** A configured store. In the delivery it is one store, or one per Consul datacenter. */
+    /** A configured store. {@link Delivery} sees it as one store, or one per Consul datacenter. */
     private final class OpenStore {
 
         private final Store store;
         private final List<Object> versions;
-        /** Names in the delivery. */
+        /** The names under which {@link Delivery} knows this store. */
         private final Set<String> names = ConcurrentHashMap.newKeySet();
         /** Adapters to add in {@link #start}, by name. */
         private final Map<String, StoreAdapter> ready = new LinkedHashMap<>();

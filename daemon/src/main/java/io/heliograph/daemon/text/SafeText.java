@@ -30,7 +30,7 @@ public final class SafeText {
     /**
      * A JSON document with unsafe characters escaped, so that its meaning stays the same.
      *
-     * @param document valid JSON: characters below U+0020 can only be layout
+     * @param document valid JSON: characters below U+0020 can only be white space between tokens
      */
     public static String json(String document) {
         StringBuilder safe = new StringBuilder(document.length());

@@ -2,110 +2,110 @@ package io.heliograph.daemon.topology;
 
 import io.heliograph.net.HostPort;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Problem of a watched cluster, with advice. */
+/** The diagnosis of a monitored cluster, with advice for the operator. A cluster has one condition at a time. */
 public enum Condition {
     NONE(Severity.OK, "the master is published", ""),
-    MOVING(Severity.WARNING, "the master moves to another server", "see heliograph cluster show"),
-    MASTER_GONE(
+    SWITCHOVER_RUNNING(Severity.WARNING, "a switchover is in progress", "wait for it to complete"),
+    FAILOVER_RUNNING(Severity.WARNING, "a failover is in progress", "wait for it to complete"),
+    DEAD_MASTER(
             Severity.CRITICAL,
-            "the master does not respond, and no replica was promoted",
-            "promote a replica, or let heliograph cluster switch do it with --any --master-is-off"),
+            "the master is unreachable, and no replica has been promoted",
+            "make sure that the master is down or fenced, then promote a replica"),
     MASTER_IN_MAINTENANCE(
             Severity.WARNING,
-            "the master does not respond, and is in maintenance",
-            "Heliograph does not replace it before that ends"),
-    MASTER_OUT_OF_SIGHT(
+            "the master is unreachable, and is in maintenance",
+            "there is no automatic failover until the maintenance ends; end it with heliograph resume --server SERVER"),
+    UNREACHABLE_MASTER(
             Severity.CRITICAL,
-            "the master does not respond to Heliograph, but a replica receives from it",
-            "check the network between Heliograph and the master, or whether it hangs"),
-    MASTER_NOT_WATCHED(
+            "the master is unreachable for Heliograph, but a replica is still connected to it",
+            "check the network between Heliograph and the master, and whether the master hangs"),
+    MASTER_UNMONITORED(
             Severity.WARNING,
-            "nobody observes the master, because no administrator has named it",
-            "if it belongs to the cluster, run heliograph cluster watch with all servers"),
-    MASTER_UNCLEAR(
+            "the published master is not one of the monitored servers",
+            "if it belongs to the cluster, add it with heliograph cluster configure ALIAS --server SERVER"),
+    MASTER_PROBE_FAILED(
             Severity.CRITICAL,
-            "the master responds, but not with its role",
-            "check its error, its connections and Heliograph's user"),
+            "the master is reachable, but its probe fails",
+            "check the error, the master's connection limit, and the privileges of Heliograph's user"),
     STANDBY_CLUSTER(
             Severity.OK,
-            "the master replicates from another cluster, and accepts no writes",
+            "the master is read-only, and replicates from another cluster",
             "to make it independent, stop its replication and make it writable"),
-    WRITES_WAIT(
+    WRITES_BLOCKED(
             Severity.CRITICAL,
-            "the master responds, but no write ends",
-            "see heliograph cluster show for the reason; a replica can replace it"),
+            "the master is reachable, but its commits are blocked",
+            "remove the cause, or fail over to a replica"),
     MASTER_READ_ONLY(
             Severity.CRITICAL,
-            "the master is read-only, and there is no other",
+            "the master is read-only, and no other server is writable",
             "make it writable, or promote a replica"),
-    SECOND_WRITABLE(
+    SPLIT_BRAIN(
             Severity.WARNING,
-            "another server is writable, too, and is no replica of the master",
-            "make it read-only, unless it is the new master; then name it with heliograph failover"),
+            "a second server is writable, and does not replicate from the master",
+            "make it read-only; if it is the new master, run heliograph publish ALIAS SERVER instead"),
     WRITABLE_REPLICA(
-            Severity.WARNING, "a replica is writable", "make it read-only: writes there are lost or break replication"),
-    WRITABLE_WITHOUT_PROOF(
+            Severity.WARNING,
+            "a replica is writable",
+            "make it read-only, because writes on a replica become errant transactions"),
+    UNCONFIRMED_PROMOTION(
             Severity.CRITICAL,
-            "a server is writable, but it is not clear that it is the new master",
-            "let the other replicas replicate from it, or name it with heliograph failover"),
-    WRITABLE_WITHOUT_DATA(
+            "a server is writable, but nothing confirms that it is the new master",
+            "if it is, repoint the other replicas to it, or publish it"),
+    STALE_WRITABLE_SERVER(
             Severity.CRITICAL,
-            "the master does not work, and a server without its data is writable",
-            "make that server read-only; promote a replica that has the data"),
-    REPLICA_UNCLEAR(
+            "the master accepts no writes, and a server that lacks its transactions is writable",
+            "make that server read-only, then promote an up-to-date replica"),
+    REPLICA_PROBE_FAILED(
             Severity.WARNING,
-            "a replica responds, but not with its role",
-            "see heliograph cluster show; until then, it cannot become the master"),
-    REPLICA_GONE(
+            "a replica is reachable, but its probe fails",
+            "fix the error; until then, the replica cannot be promoted"),
+    DEAD_REPLICA(
             Severity.WARNING,
-            "a replica does not respond",
-            "start it, or run heliograph cluster watch without it; until then, it cannot replace the master"),
-    REPLICA_STOPPED(
+            "a replica is unreachable",
+            "start it; if it is gone for good, run heliograph cluster configure ALIAS --remove-server SERVER"
+                    + " (if too few replicas remain for automatic failover, add --server with a replacement, or --no-auto-failover)"),
+    REPLICATION_STOPPED(
             Severity.WARNING,
-            "a replica does not replicate",
-            "repair its replication; until then, it cannot replace the master"),
-    REPLICA_LATE(Severity.WARNING, "a replica is far behind", "see why it applies writes slowly"),
-    REPLICA_DIFFERS(
+            "replication has stopped on a replica",
+            "repair its replication; until then, the replica cannot be promoted"),
+    REPLICA_LAGGING(Severity.WARNING, "a replica has high replication lag", "find out why its applier is slow"),
+    ERRANT_TRANSACTIONS(
             Severity.WARNING,
-            "a replica has other data than the master",
-            "build it anew, or run heliograph cluster watch without it"),
-    OTHER_SERVER(
+            "a server has transactions that the master lacks",
+            "save them with mysqlbinlog or mariadb-binlog, then rebuild the server; or remove it with"
+                    + " heliograph cluster configure ALIAS --remove-server SERVER"),
+    IDENTITY_CHANGED(
             Severity.CRITICAL,
-            "another server responds at a known address",
-            "check its data; to accept it, run heliograph cluster watch again"),
-    HISTORY_MISSING(
+            "a different server responds at a known address",
+            "check its data; to accept it, run heliograph acknowledge ALIAS --server SERVER"),
+    MISSING_TRANSACTIONS(
             Severity.CRITICAL,
-            "a server does not have the data that it had, or that the master had",
-            "check it; to accept its data, run heliograph cluster watch again, or heliograph failover for a new master"),
-    FORMER_MASTER_DIFFERS(
+            "a server lacks transactions that it had before, or that the master had",
+            "check its data; to accept it, run heliograph acknowledge ALIAS --server SERVER for the current master,"
+                    + " or heliograph publish ALIAS SERVER for a new one"),
+    FAILOVER_UNAVAILABLE(
             Severity.WARNING,
-            "a server has writes that the new master lacks",
-            "save them, for example with mariadb-binlog or mysqlbinlog; then build it anew"),
-    FAILOVER_SUSPENDED(
-            Severity.WARNING,
-            "automatic failover is off, because the master did not wait for enough replicas",
-            "switch semi-synchronous replication on, and run heliograph cluster watch with --failover"),
-    FAILOVER_HINDERED(
-            Severity.WARNING,
-            "automatic failover is on, but would take long or lose writes",
-            "change this setting, in the configuration file, too"),
+            "automatic failover is configured, but is suspended, or would be slow or lose transactions",
+            "correct the setting on the server, and in its configuration file"),
     NO_REPLICA(
             Severity.WARNING,
-            "no replica receives from the master, so that no other server can replace it",
-            "check replication, and whether all servers are watched"),
-    NO_QUORUM_OF_OBSERVERS(
+            "no replica is replicating from the master, so there is no candidate for a failover",
+            "check replication, and whether all servers are monitored"),
+    NO_MONITORING_QUORUM(
             Severity.WARNING,
-            "too few nodes observe the servers",
-            "check the nodes, and topology in their configurations");
+            "no majority of the nodes is monitoring the servers",
+            "check that the nodes are running, and have a login under topology in their configuration");
 
-    /** How soon a person must look. */
+    /** How urgently an operator must act. */
     public enum Severity {
-        /** Applications can write, and a dead master can be replaced. */
+        /** No action is needed. */
         OK,
-        /** Applications can write, but the next failure can cost more. */
+        /** The cluster is degraded, or its master is changing. */
         WARNING,
-        /** Applications cannot write, or nobody knows where. */
+        /** Applications cannot write, or the master is unknown. */
         CRITICAL;
 
         /** Name in the API, in metrics and in the documentation. */
@@ -114,17 +114,19 @@ public enum Condition {
         }
     }
 
+    private static final Pattern PLACEHOLDER = Pattern.compile("ALIAS|SERVER");
+
     private final Severity severity;
-    private final String seen;
+    private final String description;
     private final String advice;
 
-    Condition(Severity severity, String seen, String advice) {
+    Condition(Severity severity, String description, String advice) {
         this.severity = severity;
-        this.seen = seen;
+        this.description = description;
         this.advice = advice;
     }
 
-    /** Name in the API, in metrics and in the documentation. */
+    /** Name in the API, in metrics and in the documentation, such as {@code dead-master}. */
     public String text() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -133,36 +135,40 @@ public enum Condition {
         return severity;
     }
 
-    public String seen() {
-        return seen;
+    /** One clause in lower case, without a full stop. */
+    public String description() {
+        return description;
     }
 
-    /** What to do. */
+    /** What the operator should do, with the placeholders {@code ALIAS} and {@code SERVER}; empty for {@link #NONE}. */
     public String advice() {
         return advice;
     }
 
+    /** The advice with its placeholders filled in; {@code server} is the server that has this condition. */
+    String advice(String alias, HostPort server) {
+        return PLACEHOLDER
+                .matcher(advice)
+                .replaceAll(
+                        found -> Matcher.quoteReplacement(found.group().equals("ALIAS") ? alias : server.toString()));
+    }
+
     /**
-     * The usual command for a cluster of MySQL or MariaDB; empty if a person must look first.
+     * The command that usually fixes a MySQL or MariaDB cluster; empty if the operator must investigate first.
      *
      * @param server the server that has this condition
      */
     String command(String alias, HostPort server) {
         return switch (this) {
-            case MASTER_GONE, WRITABLE_WITHOUT_DATA -> "heliograph cluster switch " + alias + " --any --master-is-off";
+            case DEAD_MASTER, STALE_WRITABLE_SERVER -> "heliograph failover " + alias;
             case MASTER_READ_ONLY -> mysql(server, "set global read_only = 0");
-            case WRITABLE_REPLICA, SECOND_WRITABLE -> mysql(server, "set global read_only = 1");
-            case WRITABLE_WITHOUT_PROOF -> "heliograph failover " + alias + " " + server;
+            case WRITABLE_REPLICA, SPLIT_BRAIN -> mysql(server, "set global read_only = 1");
+            case UNCONFIRMED_PROMOTION -> "heliograph publish " + alias + " " + server;
             default -> "";
         };
     }
 
     static String mysql(HostPort server, String statement) {
         return "mysql -h " + server.host() + " -P " + server.port() + " -e '" + statement + "'";
-    }
-
-    /** What is seen, and what to do. */
-    public String message() {
-        return advice.isEmpty() ? seen : seen + ": " + advice;
     }
 }

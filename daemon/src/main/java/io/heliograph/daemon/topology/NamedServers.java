@@ -1,6 +1,6 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -12,20 +12,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Decides where this node logs in: only at servers that an administrator has named. Whoever gets a login could pass it on to another server,
- * and has its rights there. Names from other callers, from database servers and from hooks are compared with these, never called.
+ * The allowlist of database servers: this node logs in only to servers that an administrator has named. A malicious
+ * server could relay a login to a real one and gain its privileges there. Addresses from other callers, database
+ * servers and hooks are only compared with the list.
  *
  * <p>Threads: any.
  */
 public final class NamedServers {
 
-    /** Servers in the request of an administrator. This node may log in there until it is closed. */
+    /** Allows logins to the servers in an administrator's request until it is closed. */
     public final class Request implements AutoCloseable {
         private final String alias;
-        private final Watch.Kind kind;
+        private final Monitoring.Kind kind;
         private final Set<HostPort> servers;
 
-        private Request(String alias, Watch.Kind kind, Collection<HostPort> servers) {
+        private Request(String alias, Monitoring.Kind kind, Collection<HostPort> servers) {
             this.alias = alias;
             this.kind = kind;
             this.servers = Set.copyOf(servers);
@@ -44,23 +45,23 @@ public final class NamedServers {
         this.state = state;
     }
 
-    /** For routes that need the role {@code admin}. */
-    public Request name(String alias, Watch.Kind kind, Collection<HostPort> servers) {
+    /** Allows these servers temporarily. Call it only for a request with the role {@code admin}. */
+    public Request name(String alias, Monitoring.Kind kind, Collection<HostPort> servers) {
         Request request = new Request(alias, kind, servers);
         requests.add(request);
         return request;
     }
 
-    /** The cluster that a server belongs to, as an administrator says; empty if this node must not log in there. */
-    public Optional<String> clusterOf(Watch.Kind kind, HostPort server) {
+    /** The alias of the cluster that the server is allowed for; empty if this node must not log in to it. */
+    public Optional<String> clusterOf(Monitoring.Kind kind, HostPort server) {
         Stream<String> requested = requests.stream()
                 .filter(request -> request.kind == kind && request.servers.contains(server))
                 .map(request -> request.alias);
-        Stream<String> watched = state.get()
+        Stream<String> monitored = state.get()
                 .clusters()
-                .watching(server)
-                .filter(cluster -> cluster.watch().orElseThrow().kind() == kind)
+                .monitoring(server)
+                .filter(cluster -> cluster.monitoring().orElseThrow().kind() == kind)
                 .map(RegisteredCluster::alias);
-        return Stream.concat(watched, requested).findFirst();
+        return Stream.concat(monitored, requested).findFirst();
     }
 }

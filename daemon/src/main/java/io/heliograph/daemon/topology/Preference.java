@@ -1,11 +1,10 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.daemon.topology.TopologyMonitor.Report;
+import io.heliograph.command.Placement;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,67 +14,44 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who should become the next master of a cluster, if several servers can.
+ * Ranks the candidates of a cluster that are equally up to date: the preferred ones first, then those in the master's data centre.
  *
- * @param preferred servers that people prefer, the best first
- * @param near servers in the data centre of the master
- * @param excluded servers that an automatic failover does not choose, and why
+ * @param preferred servers that the operator prefers, the best first
+ * @param sameDc servers that are declared to be in the data centre of the master
+ * @param excluded servers that an automatic failover must not promote, each with the reason, worded to follow its address
  */
-public record Preference(List<HostPort> preferred, Set<HostPort> near, Map<HostPort, String> excluded) {
+public record Preference(List<HostPort> preferred, Set<HostPort> sameDc, Map<HostPort, String> excluded) {
 
-    /** Nobody prefers anything. */
+    /** Ranks all servers equally. */
     public static final Preference NONE = new Preference(List.of(), Set.of(), Map.of());
 
-    /** Between data centres, the distance is more than twice as long, and more than this longer. */
-    private static final long NEAR_MICROS = 300;
-
-    /**
-     * @param reports of the nodes; those that do not respond may be missing
-     */
-    public static Preference of(RegisteredCluster cluster, Collection<Report> reports) {
+    /** Returns the ranking of a monitored cluster, with the maintenance that is in effect now. */
+    public static Preference of(RegisteredCluster cluster) {
         HostPort master = cluster.master().address();
-        Set<HostPort> near = new HashSet<>();
+        Placement placement = cluster.monitoring().orElseThrow().placement();
+        Set<HostPort> sameDc = new HashSet<>();
         Map<HostPort, String> excluded = new HashMap<>();
-        for (HostPort server : cluster.watch().orElseThrow().servers()) {
-            if (isNear(master, server, reports)) {
-                near.add(server);
-            } else if (cluster.wishes().isLocal()) {
-                excluded.put(server, "is not in the data centre of the master, where it must stay (--only-here)");
+        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+            if (placement.isSameDataCentre(master, server)) {
+                sameDc.add(server);
+            } else if (placement.isSameDcOnly()) {
+                excluded.put(server, "is not in the data centre of the master (--same-dc-only)");
             }
             String maintenance = maintenance(cluster, server);
             if (!maintenance.isEmpty()) {
                 excluded.put(server, maintenance);
             }
         }
-        return new Preference(cluster.wishes().preferred(), near, excluded);
+        return new Preference(placement.preferred(), sameDc, excluded);
     }
 
-    /**
-     * Whether two servers are in the same data centre: each node is as far from one as from the other. This also works if that data centre
-     * has no node any more.
-     */
-    private static boolean isNear(HostPort one, HostPort other, Collection<Report> reports) {
-        List<long[]> distances = reports.stream()
-                .map(Report::distances)
-                .filter(each -> each.containsKey(one) && each.containsKey(other))
-                .map(each -> new long[] {each.get(one), each.get(other)})
-                .toList();
-        return one.equals(other)
-                || (!distances.isEmpty() && distances.stream().allMatch(each -> isSimilar(each[0], each[1])));
-    }
-
-    /** Whether two distances can be the same: each connection takes another time. */
-    public static boolean isSimilar(long one, long other) {
-        return Math.max(one, other) <= 2 * Math.min(one, other) + NEAR_MICROS;
-    }
-
-    /** Until when a server is in maintenance; empty if it is not. */
+    /** Returns "is in maintenance until …"; empty if the server is not. */
     static String maintenance(RegisteredCluster cluster, HostPort server) {
-        long until = cluster.wishes().pausedUntil(server);
+        long until = cluster.restrictions().pausedUntil(server);
         return until > System.currentTimeMillis() ? "is in maintenance until " + text(until) : "";
     }
 
-    /** A time for people. */
+    /** Formats milliseconds since 1970 as RFC 3339, in whole seconds. */
     public static String text(long millis) {
         return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
     }
@@ -84,21 +60,21 @@ public record Preference(List<HostPort> preferred, Set<HostPort> near, Map<HostP
     public int rank(HostPort server) {
         return preferred.contains(server)
                 ? preferred.indexOf(server)
-                : near.contains(server) ? preferred.size() : preferred.size() + 1;
+                : sameDc.contains(server) ? preferred.size() : preferred.size() + 1;
     }
 
-    /** The one that an automatic failover would choose if all of them have the same; null if none of them. */
-    public @Nullable HostPort best(List<HostPort> able) {
-        return able.stream()
+    /** Returns the best of these candidates that is not excluded; null if there is none. */
+    public @Nullable HostPort best(List<HostPort> candidates) {
+        return candidates.stream()
                 .filter(server -> !excluded.containsKey(server))
                 .min(Comparator.comparingInt(this::rank))
                 .orElse(null);
     }
 
-    /** Why a server is chosen before others; empty if it is only as good as they are. */
+    /** Why a server is chosen before others; empty if nothing distinguishes it. */
     public String reason(HostPort server) {
         return preferred.contains(server)
                 ? "preferred"
-                : near.contains(server) ? "in the data centre of the master" : "";
+                : sameDc.contains(server) ? "in the data centre of the master" : "";
     }
 }

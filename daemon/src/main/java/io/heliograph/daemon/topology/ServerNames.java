@@ -1,8 +1,8 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.command.Watch;
-import io.heliograph.db.Server;
-import io.heliograph.db.Server.Source;
+import io.heliograph.command.Monitoring;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.LinkedHashMap;
@@ -16,77 +16,77 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which server each address of a cluster leads to. A server can have several addresses, and an address can lead to another server later,
- * for example a virtual one. An address leads to the server that answered there last: silence is no news.
+ * Maps the addresses of a cluster to canonical server names. A server can have several addresses, and a virtual IP can
+ * be reassigned to another server. An address keeps the identity that was last seen there when a probe fails.
  */
 public final class ServerNames {
 
     private final RegisteredCluster cluster;
-    private final Watch watch;
-    private final Function<HostPort, Server> last;
-    private final Predicate<HostPort> isSilent;
+    private final Monitoring monitoring;
+    private final Function<HostPort, ServerStatus> last;
+    private final Predicate<HostPort> isUnreachable;
     private final BiPredicate<HostPort, String> isSameHost;
 
     /**
-     * @param last what has answered last at an address; {@link Server#UNKNOWN} for nothing
-     * @param isSilent whether nothing answers there now
+     * @param last the status last seen at an address; {@link ServerStatus#UNKNOWN} if there is none
+     * @param isUnreachable whether an address is unreachable now
      * @param isSameHost whether a server and a name have the same IP address
      */
     public ServerNames(
             RegisteredCluster cluster,
-            Function<HostPort, Server> last,
-            Predicate<HostPort> isSilent,
+            Function<HostPort, ServerStatus> last,
+            Predicate<HostPort> isUnreachable,
             BiPredicate<HostPort, String> isSameHost) {
         this.cluster = cluster;
-        this.watch = Objects.requireNonNull(cluster.watchOrNull());
+        this.monitoring = Objects.requireNonNull(cluster.monitoringOrNull());
         this.last = last;
-        this.isSilent = isSilent;
+        this.isUnreachable = isUnreachable;
         this.isSameHost = isSameHost;
     }
 
-    /** What an answer means for this cluster. */
-    public Observation observe(HostPort address, Server answer) {
-        HostPort same = watched(answer).orElse(address);
+    /** Converts a server's status to a probe result, with its replication source under its canonical name. */
+    public ProbeResult observe(HostPort address, ServerStatus status) {
+        HostPort same = monitored(status).orElse(address);
         if (!same.equals(address)) {
-            return Observation.alias(same, answer.isWritable());
+            return ProbeResult.alias(same, status.isWritable());
         }
         Map<HostPort, Source> sources = new LinkedHashMap<>();
-        answer.sources().forEach(source -> sources.putIfAbsent(sourceOf(address, answer, source), source));
+        status.sources().forEach(source -> sources.putIfAbsent(sourceOf(address, status, source), source));
         HostPort from = sources.keySet().stream()
-                .filter(watch.servers()::contains)
+                .filter(monitoring.servers()::contains)
                 .findFirst()
                 .orElseGet(() -> sources.keySet().stream().findFirst().orElse(null));
         Source source = from == null ? null : sources.get(from);
         boolean isReceiving = source != null && source.isReceiving();
         String lag = source == null || source.lagSeconds() < 0 ? "" : "lag " + source.lagSeconds() + " s";
-        return Observation.seen(answer.isWritable(), from, isReceiving)
-                .with(answer)
+        return ProbeResult.reachable(status.isWritable(), from, isReceiving)
+                .with(status)
                 .with(source == null || isReceiving ? lag : source.error());
     }
 
-    /** The watched server that is named by another name or address; otherwise the same. */
-    public HostPort canonical(HostPort named) {
-        HostPort known = atAddress(named.host(), named.port());
+    /** The monitored server that an address refers to; the address itself if there is none. */
+    public HostPort canonical(HostPort address) {
+        HostPort known = atAddress(address.host(), address.port());
         return known != null
-                ? watched(last.apply(known)).orElse(known)
-                : watched(last.apply(named)).orElse(named);
+                ? monitored(last.apply(known)).orElse(known)
+                : monitored(last.apply(address)).orElse(address);
     }
 
-    /** The watched server with this identity, by the name that is published if it has several. */
-    Optional<HostPort> watched(Server server) {
-        List<HostPort> same = watch.servers().stream()
+    /** The monitored server with this identity. Of several addresses, the published one is preferred. */
+    Optional<HostPort> monitored(ServerStatus server) {
+        List<HostPort> same = monitoring.servers().stream()
                 .filter(each -> !server.run().isEmpty() && leadsTo(each, server))
                 .toList();
         HostPort master = cluster.master().address();
         return same.contains(master) ? Optional.of(master) : same.stream().findFirst();
     }
 
-    /** Whether an address leads to a server. While nothing answers there, the server can have been restarted. */
-    private boolean leadsTo(HostPort address, Server server) {
-        Server before = last.apply(address);
+    /** Whether an address leads to a server. If the address is unreachable, the server may have restarted since it was last seen there. */
+    private boolean leadsTo(HostPort address, ServerStatus server) {
+        ServerStatus before = last.apply(address);
         return server.isSameRun(before)
-                || (isSilent.test(address)
-                        && watch.kind() != Watch.Kind.POSTGRESQL // all servers have the same id
+                || (isUnreachable.test(address)
+                        && monitoring.kind() != Monitoring.Kind.POSTGRESQL // all servers have the same id
                         && server.isWritable()
                         && before.isWritable()
                         && server.isSameServerAs(before)
@@ -95,23 +95,23 @@ public final class ServerNames {
 
     @Nullable
     HostPort atAddress(String host, int port) {
-        return watch.servers().stream()
+        return monitoring.servers().stream()
                 .filter(server -> server.port() == port && !host.isEmpty() && isSameHost.test(server, host))
                 .findFirst()
                 .orElse(null);
     }
 
-    /** Finds out whom a server replicates from: by the address, by who answered there, or by an identifier that is unique. */
-    private HostPort sourceOf(HostPort replica, Server answer, Source source) {
+    /** Resolves a replication source: by its address, by the identity last seen there, or by a unique server ID. */
+    private HostPort sourceOf(HostPort replica, ServerStatus status, Source source) {
         HostPort known = atAddress(source.host(), source.port());
         HostPort address = known == null ? addressOf(source) : known;
         if (known != null || !last.apply(address).run().isEmpty()) {
             return canonical(address);
         }
-        List<HostPort> found = watch.servers().stream()
+        List<HostPort> found = monitoring.servers().stream()
                 .filter(each -> !each.equals(replica)
-                        && (watch.kind() == Watch.Kind.POSTGRESQL
-                                ? isOfTimeline(each, answer, source)
+                        && (monitoring.kind() == Monitoring.Kind.POSTGRESQL
+                                ? isOfTimeline(each, status, source)
                                 : !source.id().isEmpty()
                                         && source.id().equals(last.apply(each).id())
                                         && isUnique(source.id(), each, replica)))
@@ -121,18 +121,19 @@ public final class ServerNames {
 
     static HostPort addressOf(Source source) {
         try {
-            return source.host().isEmpty() ? Observation.UNKNOWN : new HostPort(source.host(), source.port());
+            return source.host().isEmpty() ? ProbeResult.UNKNOWN : new HostPort(source.host(), source.port());
         } catch (IllegalArgumentException e) {
-            return Observation.UNKNOWN;
+            return ProbeResult.UNKNOWN;
         }
     }
 
     /**
-     * Whether an identifier can only mean this server. A {@code server_uuid} does. The {@code server_id} of MariaDB is unique in one
-     * replication group at most: the server itself must have counted all who name it, and a master can replicate from another group.
+     * Whether an ID identifies this server unambiguously. A {@code server_uuid} always does. MariaDB's {@code
+     * server_id} is unique only within one replication topology, so the server must report at least as many replicas as
+     * refer to that ID. It is never trusted for the master's own source, which may be in another cluster.
      */
     private boolean isUnique(String id, HostPort server, HostPort replica) {
-        long replicas = watch.servers().stream()
+        long replicas = monitoring.servers().stream()
                 .filter(each -> last.apply(each).sources().stream()
                         .anyMatch(source -> source.isReceiving() && source.id().equals(id)))
                 .count();
@@ -141,17 +142,17 @@ public final class ServerNames {
                         && last.apply(server).replicas() >= Math.max(1, replicas));
     }
 
-    /** PostgreSQL can replicate over a network that the nodes do not reach: then the timeline says whose standby it is. */
-    private boolean isOfTimeline(HostPort primary, Server standby, Source source) {
-        Server server = last.apply(primary);
+    /** Matches a PostgreSQL standby to its primary by timeline, for replication over a network that the nodes cannot reach. */
+    private boolean isOfTimeline(HostPort primary, ServerStatus standby, Source source) {
+        ServerStatus server = last.apply(primary);
         HostPort master = cluster.master().address();
-        Server before = TopologyMonitor.knownFromLog(cluster).getOrDefault(master, Server.UNKNOWN);
+        ServerStatus before = TopologyMonitor.knownFromLog(cluster).getOrDefault(master, ServerStatus.UNKNOWN);
         return source.isReceiving()
                 && server.isWritable()
                 && server.replicas() > 0
                 && server.id().equals(standby.id())
                 && server.timeline() == standby.timeline()
-                // a copy has the timeline of the master
+                // a detached copy has the timeline of the master
                 && (primary.equals(master) || standby.timeline() > before.timeline());
     }
 }

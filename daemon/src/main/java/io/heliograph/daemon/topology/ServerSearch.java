@@ -1,11 +1,11 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.command.Watch;
-import io.heliograph.daemon.topology.Observation.State;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.topology.ProbeResult.State;
 import io.heliograph.db.RoleProbe;
 import io.heliograph.db.RoleProbe.Replicas;
-import io.heliograph.db.Server;
-import io.heliograph.db.Server.Source;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,33 +22,33 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Finds the servers of a cluster: follows replication from some of them to the master, and from there to all replicas. Asks only servers that an
- * administrator has named, and returns the names of others.
+ * Discovers the servers of a cluster by following replication from seed servers up to the master, and from there down
+ * to all replicas. Probes only servers that an administrator has named, and returns the addresses of the others.
  *
- * <p>Threads: the answers come on threads of the probe.
+ * <p>Threads: callbacks run on the threads of the {@link RoleProbe}.
  */
 public final class ServerSearch {
 
-    /** A server can name as many others as it likes. */
-    private static final int MAX_OTHERS = 2 * Watch.MAX_SERVERS;
+    /** Bounds the result, because a server can report any number of replicas. */
+    private static final int MAX_NOT_PROBED = 2 * Monitoring.MAX_SERVERS;
 
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /**
      * The servers of a cluster.
      *
-     * @param servers one observation for each; if one has several names, by the first
-     * @param notAsked names that these servers use for others
-     * @param warnings for people: which of them have more replicas
+     * @param servers one probe result for each server, under the first of its addresses
+     * @param notProbed sources and replicas that these servers report, but that this node may not log in to
+     * @param warnings one line for each server that may have undiscovered replicas
      */
-    public record Result(Map<HostPort, Observation> servers, List<HostPort> notAsked, List<String> warnings) {}
+    public record Result(Map<HostPort, ProbeResult> servers, List<HostPort> notProbed, List<String> warnings) {}
 
     private final RoleProbe probe;
-    private final Set<HostPort> named = new HashSet<>();
-    private final Set<HostPort> notAsked = ConcurrentHashMap.newKeySet();
-    private final Map<HostPort, CompletableFuture<Observation>> asked = new ConcurrentHashMap<>();
+    private final Set<HostPort> allowlist = new HashSet<>();
+    private final Set<HostPort> notProbed = ConcurrentHashMap.newKeySet();
+    private final Map<HostPort, CompletableFuture<ProbeResult>> probes = new ConcurrentHashMap<>();
     /** Servers of the cluster, some by several names. */
-    private final Map<HostPort, Observation> found = Collections.synchronizedMap(new LinkedHashMap<>());
+    private final Map<HostPort, ProbeResult> found = Collections.synchronizedMap(new LinkedHashMap<>());
     /** Number of replicas of each server, by its identity; -1 until it is known. */
     private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
 
@@ -57,16 +57,16 @@ public final class ServerSearch {
     }
 
     /**
-     * @param from are followed; if one of them has several names, the first one counts
-     * @param watched are listed, but not followed: they may belong to another cluster by now
-     * @param allowed are asked if they may belong to the cluster
+     * @param from the seeds, whose sources and replicas are followed
+     * @param monitored are listed, but not followed, because they may belong to another cluster by now
+     * @param allowed are probed if a discovered server reports them
      */
-    CompletableFuture<Result> run(List<HostPort> from, List<HostPort> watched, List<HostPort> allowed) {
-        named.addAll(allowed);
-        named.addAll(from);
-        named.addAll(watched);
-        // watched servers keep their names
-        List<HostPort> known = Stream.of(from.stream().limit(1), watched.stream(), from.stream())
+    CompletableFuture<Result> run(List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
+        allowlist.addAll(allowed);
+        allowlist.addAll(from);
+        allowlist.addAll(monitored);
+        // monitored servers keep their names
+        List<HostPort> known = Stream.of(from.stream().limit(1), monitored.stream(), from.stream())
                 .flatMap(Function.identity())
                 .distinct()
                 .toList();
@@ -79,21 +79,21 @@ public final class ServerSearch {
         return CompletableFuture.allOf(each.stream().map(action).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Asks each address once. */
-    private CompletableFuture<Observation> ask(HostPort address) {
-        if (!named.contains(address)) {
-            if (notAsked.size() < MAX_OTHERS) {
-                notAsked.add(address);
+    /** Probes each address at most once. */
+    private CompletableFuture<ProbeResult> probeOnce(HostPort address) {
+        if (!allowlist.contains(address)) {
+            if (notProbed.size() < MAX_NOT_PROBED) {
+                notProbed.add(address);
             }
-            return CompletableFuture.completedFuture(Observation.without(State.NOT_ASKED, ""));
+            return CompletableFuture.completedFuture(ProbeResult.without(State.NOT_PROBED, ""));
         }
-        return asked.computeIfAbsent(
-                address, unused -> probe.askOnce(address.host(), address.port()).handle((server, failure) -> {
+        return probes.computeIfAbsent(address, unused -> probe.probeOnce(address.host(), address.port())
+                .handle((server, failure) -> {
                     if (failure != null) {
-                        return Observer.failed(failure);
+                        return Prober.failed(failure);
                     }
                     Source source = server.sources().stream().findFirst().orElse(null);
-                    return Observation.seen(
+                    return ProbeResult.reachable(
                                     server.isWritable(),
                                     source == null ? null : ServerNames.addressOf(source),
                                     source != null && source.isReceiving())
@@ -102,73 +102,74 @@ public final class ServerSearch {
     }
 
     private CompletableFuture<Void> list(HostPort address) {
-        found.putIfAbsent(address, Observation.without(State.NOT_ASKED, ""));
-        return ask(address).thenAccept(observation -> found.put(address, observation));
+        found.putIfAbsent(address, ProbeResult.without(State.NOT_PROBED, ""));
+        return probeOnce(address).thenAccept(probeResult -> found.put(address, probeResult));
     }
 
     /**
-     * @param isUp whether its sources are not known yet
+     * @param includeSources whether to follow its sources as well as its replicas
      */
-    private CompletableFuture<Void> follow(HostPort address, boolean isUp) {
+    private CompletableFuture<Void> follow(HostPort address, boolean includeSources) {
         return list(address).thenCompose(done -> {
-            Observation observation = ask(address).join();
-            Server server = observation.server();
-            return observation.isSeen() && replicas.putIfAbsent(identity(server), -1) == null
-                    ? CompletableFuture.allOf(isUp ? followSources(server) : DONE, followReplicas(address, server))
+            ProbeResult probeResult = probeOnce(address).join();
+            ServerStatus server = probeResult.server();
+            return probeResult.isReachable() && replicas.putIfAbsent(identity(server), -1) == null
+                    ? CompletableFuture.allOf(
+                            includeSources ? followSources(server) : DONE, followReplicas(address, server))
                     : DONE;
         });
     }
 
-    private static String identity(Server server) {
+    private static String identity(ServerStatus server) {
         return server.id() + " " + server.run();
     }
 
-    private static boolean isSame(Server one, Server other) {
+    private static boolean isSame(ServerStatus one, ServerStatus other) {
         return identity(one).equals(identity(other));
     }
 
-    private CompletableFuture<Void> followSources(Server server) {
+    private CompletableFuture<Void> followSources(ServerStatus server) {
         // a master can replicate from another cluster, and a replica can have a source there, too
         List<HostPort> sources = server.isWritable() ? List.of() : addresses(server);
-        return all(sources, this::askSource).thenCompose(done -> {
+        return all(sources, this::probeSource).thenCompose(done -> {
             List<HostPort> known = sources.stream().filter(this::isFound).toList();
             return all(known.isEmpty() ? sources : known, each -> follow(each, true));
         });
     }
 
-    private CompletableFuture<Void> askSource(HostPort address) {
-        return ask(address).thenAccept(answer -> {});
+    private CompletableFuture<Void> probeSource(HostPort address) {
+        return probeOnce(address).thenAccept(result -> {});
     }
 
     /** Whether a server was found, perhaps by another name. */
     private boolean isFound(HostPort address) {
-        Observation answer = ask(address).join();
+        ProbeResult result = probeOnce(address).join();
         return found.containsKey(address)
-                || (answer.isSeen()
+                || (result.isReachable()
                         && List.copyOf(found.values()).stream()
-                                .anyMatch(each -> each.isSeen() && isSame(each.server(), answer.server())));
+                                .anyMatch(each -> each.isReachable() && isSame(each.server(), result.server())));
     }
 
-    private static List<HostPort> addresses(Server replica) {
+    private static List<HostPort> addresses(ServerStatus replica) {
         return sources(replica)
                 .map(ServerNames::addressOf)
-                .filter(source -> !source.equals(Observation.UNKNOWN))
+                .filter(source -> !source.equals(ProbeResult.UNKNOWN))
                 .toList();
     }
 
-    private static Stream<Source> sources(Server replica) {
-        return replica.sources().stream().limit(Watch.MAX_SERVERS);
+    private static Stream<Source> sources(ServerStatus replica) {
+        return replica.sources().stream().limit(Monitoring.MAX_SERVERS);
     }
 
-    private CompletableFuture<Void> followReplicas(HostPort address, Server server) {
+    private CompletableFuture<Void> followReplicas(HostPort address, ServerStatus server) {
         return probe.replicas(address.host(), address.port()).thenCompose(connected -> {
             replicas.put(identity(server), Math.max(server.replicas(), connected.count()));
             List<HostPort> candidates = candidates(connected);
             Set<HostPort> confirmed = ConcurrentHashMap.newKeySet();
-            return all(candidates, each -> ask(each)
-                            .thenCompose(answer -> all(addresses(answer.server()), this::askSource))
+            return all(candidates, each -> probeOnce(each)
+                            .thenCompose(result -> all(addresses(result.server()), this::probeSource))
                             .thenRun(() -> {
-                                if (isReplica(ask(each).join().server(), server, !server.isMariaDb())) {
+                                if (isReplica(probeOnce(each).join().server(), server, !server.isMariaDb())) {
                                     confirmed.add(each);
                                 }
                             }))
@@ -191,48 +192,50 @@ public final class ServerSearch {
     }
 
     /**
-     * Whether a server replicates from another one. All their addresses were asked.
+     * Whether {@code replica} replicates from {@code server}. The addresses of its sources must have been probed.
      *
      * @param isUnique whether an identifier is sufficient if the nodes do not reach the address that the replica uses
      */
-    private boolean isReplica(Server replica, Server server, boolean isUnique) {
+    private boolean isReplica(ServerStatus replica, ServerStatus server, boolean isUnique) {
         return sources(replica).anyMatch(source -> {
-            CompletableFuture<Observation> answer = asked.get(ServerNames.addressOf(source));
-            if (answer != null && answer.join().isSeen()) {
-                return isSame(answer.join().server(), server);
+            CompletableFuture<ProbeResult> result = probes.get(ServerNames.addressOf(source));
+            if (result != null && result.join().isReachable()) {
+                return isSame(result.join().server(), server);
             }
-            // standbys of PostgreSQL do not name their source, but all servers of a cluster have the same identifier
+            // a PostgreSQL standby does not report the ID of its source, but all servers of a cluster have the same
+            // identifier
             String id = source.id().isEmpty() ? replica.id() : source.id();
             return isUnique && !id.isEmpty() && id.equals(server.id());
         });
     }
 
     private Result result() {
-        Map<HostPort, Observation> servers = new LinkedHashMap<>();
+        Map<HostPort, ProbeResult> servers = new LinkedHashMap<>();
         Set<String> identities = new HashSet<>();
-        found.forEach((address, observation) -> {
-            // only a person adds others
-            if (named.contains(address) && (!observation.isSeen() || identities.add(identity(observation.server())))) {
-                servers.put(address, observation);
+        found.forEach((address, probeResult) -> {
+            // only an administrator can add a server
+            if (allowlist.contains(address)
+                    && (!probeResult.isReachable() || identities.add(identity(probeResult.server())))) {
+                servers.put(address, probeResult);
             }
         });
         List<String> warnings = new ArrayList<>();
-        servers.forEach((address, observation) -> {
-            Server server = observation.server();
+        servers.forEach((address, probeResult) -> {
+            ServerStatus server = probeResult.server();
             Integer count = replicas.get(identity(server));
             long listed = servers.values().stream()
                     .filter(each -> isReplica(each.server(), server, true))
                     .count();
             if (count != null && count > listed) {
                 warnings.add(address + " has " + count + (count == 1 ? " replica" : " replicas") + ", but only "
-                        + listed + " were found: name one of the others with --from");
+                        + listed + " were found: name one of the others with --server");
             } else if (count != null && count == 0 && server.replicas() < 0 && server.isWritable()) {
-                warnings.add(address + " does not show its replicas: name one of each branch with --from");
+                warnings.add(address + " does not show its replicas: name one of each branch with --server");
             }
         });
         return new Result(
                 servers,
-                notAsked.stream()
+                notProbed.stream()
                         .sorted(Comparator.comparing(HostPort::toString))
                         .toList(),
                 warnings);

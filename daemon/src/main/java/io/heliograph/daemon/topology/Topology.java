@@ -1,6 +1,6 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.db.RoleProbe;
 import io.heliograph.fsm.ReplicatedState;
@@ -10,45 +10,44 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The parts that find out who the master of each watched cluster is. Each node has an {@link Observer}, which asks the database
- * servers. The {@link TopologyMonitor} compares what all nodes observe, and publishes new masters if this node leads.
+ * The monitoring components of a node. The {@link Prober} probes the database servers. The {@link TopologyMonitor}
+ * merges the results of all nodes and, on the leader, publishes detected promotions.
  */
-public record Topology(Observer observer, GroupObservations observations, TopologyMonitor monitor, NamedServers named)
+public record Topology(Prober prober, GroupProbes probes, TopologyMonitor monitor, NamedServers named)
         implements AutoCloseable {
 
     /**
-     * @param probes connections to database servers by type; clusters of other types are not observed by this node
-     * @param hasProgram whether this node must run a program before an automatic failover
+     * @param probes connections to database servers by type; clusters of other types are not probed by this node
+     * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on this node
      */
     public static Topology create(
             ReplicatedLog log,
             Supplier<ReplicatedState> state,
             WriteService writes,
-            Map<Watch.Kind, ? extends RoleProbe> probes,
+            Map<Monitoring.Kind, ? extends RoleProbe> probes,
             NamedServers named,
             Duration interval,
             Duration blankAfter,
-            boolean hasProgram) {
-        Observer observer = new Observer(state, probes, interval);
-        GroupObservations observations = new GroupObservations(log, state, observer, hasProgram);
-        return new Topology(
-                observer, observations, new TopologyMonitor(observations, state, log, writes, blankAfter), named);
+            boolean hasPreFailoverHook) {
+        Prober prober = new Prober(state, probes, interval);
+        GroupProbes group = new GroupProbes(log, state, prober, hasPreFailoverHook);
+        return new Topology(prober, group, new TopologyMonitor(group, state, log, writes, blankAfter), named);
     }
 
     public void start() {
-        observer.start();
+        prober.start();
         monitor.start();
     }
 
-    /** Call this whenever the state has changed: nobody observes anything while no cluster is watched. */
+    /** Call this after every change of the replicated state, because the tasks sleep while no cluster is monitored. */
     public void wake() {
-        observer.wake();
+        prober.wake();
         monitor.wake();
     }
 
     @Override
     public void close() {
         monitor.close();
-        observer.close();
+        prober.close();
     }
 }

@@ -1,16 +1,16 @@
 package io.heliograph.daemon.topology;
 
 import io.heliograph.command.KnownServer;
-import io.heliograph.command.Move;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.PeriodicTask;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.topology.Condition.Severity;
 import io.heliograph.daemon.topology.MasterDecision.Verdict;
-import io.heliograph.db.History;
-import io.heliograph.db.Server;
-import io.heliograph.fsm.Failover;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges what the nodes observe and names the {@link Condition} of each watched cluster. The leader publishes a new
- * master when all rounds of {@link #AGREED} agree on it.
+ * Merges the nodes' probe results, and diagnoses the {@link Condition} of each monitored cluster. The leader publishes a new
+ * master when all rounds of {@link #AGREEMENT_PERIOD} agree on it.
  *
  * <h2>Failures</h2>
  *
@@ -58,47 +58,50 @@ public final class TopologyMonitor implements AutoCloseable {
     private static final Duration FOLLOWER_INTERVAL = Duration.ofMillis(500);
     /** How much longer than a round the pause after it is: the leader needs the answers of the nodes sooner. */
     private static final int FOLLOWER_PAUSE = 5;
-    /** Older observations do not count. Calm replicas are asked every eight seconds. */
+    /** Older probe results are ignored. Replicas of stable clusters are probed every eight seconds. */
     static final Duration FRESH = Duration.ofSeconds(10);
-    /** How long all rounds must agree before the publication. The new master must have been asked again meanwhile. */
-    private static final Duration AGREED = Duration.ofMillis(300);
+    /** How long all rounds must agree before the publication. The new master must have been probed again meanwhile. */
+    private static final Duration AGREEMENT_PERIOD = Duration.ofMillis(300);
     /** After a publication, a cluster is not judged for so long. */
     private static final Duration SETTLING = Duration.ofMillis(700);
-    /** The same while the nodes have not asked all servers. */
+    /** The same while the nodes have not probed all servers. */
     private static final Duration LONGEST_SETTLING = Duration.ofSeconds(10);
     /** After this time without a change, a cluster with a condition is compared less often. */
-    private static final Duration CALM = Duration.ofSeconds(30);
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(30);
 
-    private static final Duration CALM_INTERVAL = Duration.ofSeconds(2);
+    private static final Duration STABLE_INTERVAL = Duration.ofSeconds(2);
     /** The same for a condition that can last for months. */
-    private static final Duration LASTING = Duration.ofMinutes(2);
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(2);
     /** For so long after a change, the leader compares more often. */
     private static final Duration URGENT = Duration.ofSeconds(10);
     /** A decision that waits longer, for example without a majority, is made again. */
-    private static final Duration SLOW = Duration.ofSeconds(2);
-    /** A failover that needs longer waits for a person. */
+    private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(2);
+    /** A failover that takes longer is reported as stuck, so that an operator acts. */
     private static final Duration LONGEST_FAILOVER = Duration.ofSeconds(15);
-    /** Reasons in the failover history. */
+    /** Reasons in the history. */
     private static final String OBSERVED = "observed by the nodes";
 
     private static final String RETURNED = "the address leads to the master again";
-    /** Conditions that a server can end that was not asked yet. */
+
+    private static final String SUSPENDED =
+            "automatic failover is suspended, because commits stopped waiting for enough semi-sync ACKs";
+    /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
-            Set.of(Condition.NO_REPLICA, Condition.REPLICA_UNCLEAR, Condition.MASTER_UNCLEAR);
-    /** Conditions of a replica. They end when it says something else. */
+            Set.of(Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.MASTER_PROBE_FAILED);
+    /** Conditions of a replica. They end only when a newer probe contradicts them. */
     private static final Set<Condition> OF_REPLICAS = Set.of(
-            Condition.REPLICA_GONE,
-            Condition.REPLICA_UNCLEAR,
-            Condition.REPLICA_STOPPED,
-            Condition.REPLICA_LATE,
-            Condition.REPLICA_DIFFERS,
-            Condition.FAILOVER_HINDERED);
+            Condition.DEAD_REPLICA,
+            Condition.REPLICA_PROBE_FAILED,
+            Condition.REPLICATION_STOPPED,
+            Condition.REPLICA_LAGGING,
+            Condition.ERRANT_TRANSACTIONS,
+            Condition.FAILOVER_UNAVAILABLE);
     /** Clusters that one round compares. With more, the answers of the nodes would come too late. */
     private static final int MAX_COMPARED = 200;
     /** Changes that one round commits at the same time. */
     private static final int WRITERS = MAX_COMPARED;
 
-    /** Reads what the nodes observe. */
+    /** Collects the nodes' probe results. */
     public interface Group {
 
         /**
@@ -112,46 +115,44 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /**
-     * Observations of one node.
+     * The probe results of one node.
      *
-     * @param kinds types of database that it observes
+     * @param kinds types of database that it has a login for
      * @param differences clusters that it does not see as published
-     * @param changed clusters in which a server has just answered differently
-     * @param named new masters that failover tools have named to it, by alias
-     * @param clusters observations by alias; ages include the time of the request
-     * @param distances of its servers from the node, in microseconds; none of an unknown one
-     * @param hasProgram whether it must run a program before an automatic failover
+     * @param changed clusters in which a probe result has just changed
+     * @param named promotions that hooks have reported to it, by alias
+     * @param clusters probe results by alias; ages include the time of the request
+     * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on it
      */
     public record Report(
-            Set<Watch.Kind> kinds,
+            Set<Monitoring.Kind> kinds,
             Set<String> differences,
             Set<String> changed,
             Map<String, HostPort> named,
-            Map<String, Map<HostPort, Observation>> clusters,
-            Map<HostPort, Long> distances,
-            boolean hasProgram) {
+            Map<String, Map<HostPort, ProbeResult>> clusters,
+            boolean hasPreFailoverHook) {
 
-        /** Adds the time that the request has taken to the age of each observation. */
+        /** Adds the time that the request has taken to the age of each probe result. */
         Report olderBy(long millis) {
-            Map<String, Map<HostPort, Observation>> older = new HashMap<>();
+            Map<String, Map<HostPort, ProbeResult>> older = new HashMap<>();
             clusters.forEach((alias, servers) -> {
-                Map<HostPort, Observation> aged = new HashMap<>();
+                Map<HostPort, ProbeResult> aged = new HashMap<>();
                 servers.forEach((server, each) -> aged.put(server, each.olderBy(millis)));
                 older.put(alias, aged);
             });
-            return new Report(kinds, differences, changed, named, older, distances, hasProgram);
+            return new Report(kinds, differences, changed, named, older, hasPreFailoverHook);
         }
     }
 
     /**
-     * State of a watched cluster.
+     * State of a monitored cluster.
      *
      * @param since since when it has this condition
      * @param proposal the new master that the group agrees on; null for none
      * @param proposedNanos since when all rounds agree on it
      * @param detail more about the condition; may be empty
-     * @param advice who acts, or what to do
-     * @param command one that helps; empty if it is the one that shows more
+     * @param advice the next step for the operator; may be empty
+     * @param command the suggested command; empty for the default, {@code cluster show}
      */
     public record Status(
             Condition condition,
@@ -164,7 +165,7 @@ public final class TopologyMonitor implements AutoCloseable {
         static final Status INITIAL = new Status(Condition.NONE, Instant.EPOCH, null, 0, "", "", "");
 
         boolean isAgreed(long nanos) {
-            return proposal != null && nanos - proposedNanos >= AGREED.toNanos();
+            return proposal != null && nanos - proposedNanos >= AGREEMENT_PERIOD.toNanos();
         }
 
         Status withoutProposal() {
@@ -176,8 +177,9 @@ public final class TopologyMonitor implements AutoCloseable {
         /** One sentence. */
         public String message() {
             return proposal == null
-                    ? (detail.isEmpty() ? condition.seen() : detail) + (advice.isEmpty() ? "" : ": " + advice)
-                    : proposal + " is the new master" + (condition == Condition.NONE ? "" : "; " + condition.message());
+                    ? (detail.isEmpty() ? condition.description() : detail) + (advice.isEmpty() ? "" : ": " + advice)
+                    : proposal + " is the new master"
+                            + (condition == Condition.NONE ? "" : "; " + condition.description());
         }
 
         /** One complete command that helps; empty if all is well. */
@@ -198,27 +200,31 @@ public final class TopologyMonitor implements AutoCloseable {
     private final ExecutorService writers;
 
     private long term = -1;
-    /** When the nodes were asked in this round. Their reports say nothing about the time since then. */
+    /** When the nodes were queried in this round. Their reports say nothing about the time since then. */
     private long roundNanos;
     /** When a node that does not lead compares again. */
     private long restedNanos;
 
-    /** What this node remembers of a watched cluster. Written by the task's thread. */
+    /** What this node remembers of a monitored cluster. Written by the task's thread. */
     private static final class Progress {
         private volatile Status status = Status.INITIAL;
+        /** The server that the condition is about; null for the master. */
+        private @Nullable HostPort server;
+        /** Whether the condition comes from the Raft log, and so ends without waiting for a probe. */
+        private boolean isFromLog;
 
         private long revision = -1;
         /** When this node saw the revision first: earlier observations belong to another master. */
         private long revisedNanos;
         /** Since when the published master has been gone; null if it is not. */
-        private @Nullable Long goneSince;
+        private @Nullable Long deadSince;
         /** When it was gone last, while its keys are empty. */
         private @Nullable Long lostSince;
         /** Whether too few nodes answered in the last round. */
         private boolean isUnseen;
-        /** When all servers had been asked lately. */
-        private long askedNanos;
-        /** Whether each server has been asked once. */
+        /** When all servers last had a fresh probe. */
+        private long probedNanos;
+        /** Whether each server has been probed once. */
         private boolean isComplete;
         /** Whether the log says what the servers had when the master died. */
         private volatile boolean isRemembered;
@@ -236,18 +242,21 @@ public final class TopologyMonitor implements AutoCloseable {
         boolean isDue(long nanos) {
             // a replica can be off for months, but a master can be waiting for the nodes
             boolean isUrgent = status.proposal() != null
-                    || status.condition() == Condition.NO_QUORUM_OF_OBSERVERS
+                    || status.condition() == Condition.NO_MONITORING_QUORUM
                     || status.condition().severity() == Severity.CRITICAL;
-            Duration pause = isUrgent ? CALM_INTERVAL : LASTING;
-            return !isWriting && (nanos - changedNanos < CALM.toNanos() || nanos - comparedNanos >= pause.toNanos());
+            Duration pause = isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL;
+            return !isWriting
+                    && (nanos - changedNanos < STABLE_AFTER.toNanos() || nanos - comparedNanos >= pause.toNanos());
         }
 
         /** Of more clusters than one round compares, the earliest come first: those that applications wait for. */
         long turnNanos() {
             if (status.proposal() != null) {
-                return comparedNanos - SLOW.toNanos();
+                return comparedNanos - DECISION_TIMEOUT.toNanos();
             }
-            return comparedNanos - revisedNanos < URGENT.toNanos() ? comparedNanos + SLOW.toNanos() : comparedNanos;
+            return comparedNanos - revisedNanos < URGENT.toNanos()
+                    ? comparedNanos + DECISION_TIMEOUT.toNanos()
+                    : comparedNanos;
         }
 
         void revise(long next, long nanos) {
@@ -255,7 +264,7 @@ public final class TopologyMonitor implements AutoCloseable {
                 revision = next;
                 revisedNanos = nanos;
                 changedNanos = nanos;
-                goneSince = null;
+                deadSince = null;
                 isRemembered = false;
             }
         }
@@ -267,7 +276,7 @@ public final class TopologyMonitor implements AutoCloseable {
         /** A new leader counts rounds again, and at once. */
         void forgetRounds(long nanos) {
             changedNanos = isAsPublished() ? changedNanos : nanos;
-            goneSince = null;
+            deadSince = null;
             lostSince = null;
             isRemembered = false;
             status = isAsPublished()
@@ -320,7 +329,7 @@ public final class TopologyMonitor implements AutoCloseable {
         task.start();
     }
 
-    /** The state has changed: a cluster may be watched now. */
+    /** The state has changed: a cluster may be monitored now. */
     void wake() {
         task.wake();
     }
@@ -338,33 +347,33 @@ public final class TopologyMonitor implements AutoCloseable {
         return clusters.isEmpty() ? PeriodicTask.UNTIL_WOKEN : isUrgent ? INTERVAL.dividedBy(3) : INTERVAL;
     }
 
-    /** State of a cluster; empty if it is not watched. */
+    /** State of a cluster; empty if it is not monitored. */
     public Optional<Status> status(String alias) {
         return state.get()
                 .clusters()
                 .get(alias)
-                .filter(cluster -> cluster.watch().isPresent())
+                .filter(cluster -> cluster.monitoring().isPresent())
                 .map(cluster -> Optional.ofNullable(clusters.get(alias))
                         .map(known -> known.status)
                         .orElse(Status.INITIAL));
     }
 
     /**
-     * Who can replace the master, as these nodes see it.
+     * The candidates for promotion, evaluated on the merged probe results of these nodes.
      *
      * @param reports one for each node
      */
-    public static Successors successors(RegisteredCluster cluster, Collection<Map<HostPort, Observation>> reports) {
-        List<Map<HostPort, Observation>> some =
+    public static Candidates candidates(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
+        List<Map<HostPort, ProbeResult>> some =
                 reports.stream().filter(report -> !report.isEmpty()).toList();
-        return Successors.of(
+        return Candidates.of(
                 cluster,
-                TopologyView.merge(cluster.watch().orElseThrow().servers(), some, FRESH.toMillis(), some.size())
+                TopologyView.merge(cluster.monitoring().orElseThrow().servers(), some, FRESH.toMillis(), some.size())
                         .map(TopologyView::withAliases)
                         .orElse(Map.of()));
     }
 
-    /** Watched clusters with a condition, by alias. */
+    /** Monitored clusters with a condition, by alias. */
     public Map<String, Status> conditions() {
         Map<String, Status> all = new HashMap<>();
         clusters.forEach((alias, known) -> all.put(alias, known.status));
@@ -374,19 +383,19 @@ public final class TopologyMonitor implements AutoCloseable {
 
     /** One comparison of all clusters that are not as published. */
     void round() {
-        Map<String, RegisteredCluster> watched = state.get().clusters().watched().stream()
+        Map<String, RegisteredCluster> monitored = state.get().clusters().monitored().stream()
                 .collect(Collectors.toMap(RegisteredCluster::alias, cluster -> cluster));
-        clusters.keySet().retainAll(watched.keySet());
-        if (watched.isEmpty()) {
+        clusters.keySet().retainAll(monitored.keySet());
+        if (monitored.isEmpty()) {
             return;
         }
         if (term != log.status().term()) {
             term = log.status().term();
             clusters.values().forEach(progress -> progress.forgetRounds(clock.getAsLong()));
         }
-        watched.forEach((alias, cluster) -> clusters.computeIfAbsent(alias, unused -> new Progress())
+        monitored.forEach((alias, cluster) -> clusters.computeIfAbsent(alias, unused -> new Progress())
                 .revise(cluster.revision().value(), clock.getAsLong()));
-        Set<String> requested = watched.values().stream()
+        Set<String> requested = monitored.values().stream()
                 .filter(this::mustCompare)
                 .map(RegisteredCluster::alias)
                 .sorted(Comparator.comparing(
@@ -397,28 +406,28 @@ public final class TopologyMonitor implements AutoCloseable {
         roundNanos = clock.getAsLong();
         requested.forEach(alias -> progress(alias).comparedNanos = roundNanos);
         List<Report> reports = group.reports(requested);
-        note(watched.values(), reports);
+        note(monitored.values(), reports);
         for (String alias : requested) {
             try {
-                compare(Objects.requireNonNull(watched.get(alias)), reports);
+                compare(Objects.requireNonNull(monitored.get(alias)), reports);
             } catch (RuntimeException e) {
                 // the answers of one cluster must not keep others from getting a new master
-                LOG.warn("Cannot compare the observations of cluster {}; retrying: {}", alias, e.toString());
+                LOG.warn("Cannot evaluate the probe results of cluster {}; retrying: {}", alias, e.toString());
             }
         }
     }
 
     private void compare(RegisteredCluster cluster, List<Report> reports) {
         Progress progress = progress(cluster.alias());
-        List<Map<HostPort, Observation>> own = reports.stream()
+        List<Map<HostPort, ProbeResult>> own = reports.stream()
                 .map(report -> report.clusters().getOrDefault(cluster.alias(), Map.of()))
                 .filter(report -> !report.isEmpty())
                 .toList();
         long sinceRevision = roundNanos - progress.revisedNanos;
-        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isAsked(cluster, progress, own)) {
+        if (sinceRevision < LONGEST_SETTLING.toNanos() && !isProbed(cluster, progress, own)) {
             return;
         }
-        List<HostPort> servers = cluster.watch().orElseThrow().servers();
+        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
         long freshNanos = Math.min(FRESH.toNanos(), sinceRevision) - (clock.getAsLong() - roundNanos);
         decide(
                 cluster,
@@ -430,8 +439,8 @@ public final class TopologyMonitor implements AutoCloseable {
         Progress progress = progress(cluster.alias());
         boolean isSettled = !progress.isDifferent
                 && progress.isAsPublished()
-                && !cluster.isClosing()
-                && differing(cluster).isEmpty()
+                && !cluster.isDemoting()
+                && errantServers(cluster).isEmpty()
                 && !cluster.policy().isSuspended();
         long now = clock.getAsLong();
         return !isSettled && now - progress.revisedNanos >= SETTLING.toNanos() && progress.isDue(now);
@@ -443,7 +452,7 @@ public final class TopologyMonitor implements AutoCloseable {
         progress.isWriting = true;
         writers.execute(() -> {
             try {
-                if (clock.getAsLong() - started < SLOW.toNanos()) {
+                if (clock.getAsLong() - started < DECISION_TIMEOUT.toNanos()) {
                     change.run();
                 }
             } catch (RuntimeException e) {
@@ -454,9 +463,9 @@ public final class TopologyMonitor implements AutoCloseable {
         });
     }
 
-    /** Whether the nodes have asked the master since its publication, and all other servers once. */
-    private boolean isAsked(RegisteredCluster cluster, Progress progress, List<Map<HostPort, Observation>> reports) {
-        List<HostPort> servers = cluster.watch().orElseThrow().servers();
+    /** Whether the nodes have probed the master since its publication, and all other servers once. */
+    private boolean isProbed(RegisteredCluster cluster, Progress progress, List<Map<HostPort, ProbeResult>> reports) {
+        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
         HostPort master = cluster.master().address();
         progress.isComplete |=
                 servers.stream().allMatch(server -> reports.stream().anyMatch(report -> report.containsKey(server)));
@@ -469,10 +478,14 @@ public final class TopologyMonitor implements AutoCloseable {
                                 .anyMatch(each -> each.ageMillis() < sinceRevision));
     }
 
-    /** Servers that did not follow the master when it moved, because they have other writes. */
-    private static List<HostPort> differing(RegisteredCluster cluster) {
-        Move move = cluster.moveOrNull();
-        return move == null || move.phase() != Move.Phase.DONE ? List.of() : move.differing();
+    /** Monitored servers that the last reparent could not repoint, because they have errant transactions. */
+    private static List<HostPort> errantServers(RegisteredCluster cluster) {
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent == null || reparent.phase() != Reparent.Phase.DONE
+                ? List.of()
+                : reparent.unrepointed().stream()
+                        .filter(cluster.monitoring().orElseThrow().servers()::contains)
+                        .toList();
     }
 
     private Progress progress(String alias) {
@@ -480,13 +493,13 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /** Records which clusters to compare, and how often. */
-    private void note(Collection<RegisteredCluster> watched, List<Report> reports) {
-        Map<Watch.Kind, Integer> observers = new EnumMap<>(Watch.Kind.class);
+    private void note(Collection<RegisteredCluster> monitored, List<Report> reports) {
+        Map<Monitoring.Kind, Integer> monitors = new EnumMap<>(Monitoring.Kind.class);
         Set<String> different = new HashSet<>();
         Set<String> changed = new HashSet<>();
         Map<String, Set<HostPort>> named = new HashMap<>();
         for (Report report : reports) {
-            report.kinds().forEach(kind -> observers.merge(kind, 1, Integer::sum));
+            report.kinds().forEach(kind -> monitors.merge(kind, 1, Integer::sum));
             different.addAll(report.differences());
             changed.addAll(report.changed());
             report.named().forEach((alias, server) -> named.computeIfAbsent(alias, unused -> new HashSet<>())
@@ -495,13 +508,13 @@ public final class TopologyMonitor implements AutoCloseable {
         changed.addAll(named.keySet());
         int voters = group.voters();
         long now = clock.getAsLong();
-        for (RegisteredCluster cluster : watched) {
+        for (RegisteredCluster cluster : monitored) {
             Progress progress = progress(cluster.alias());
-            boolean hasObservers =
-                    2 * observers.getOrDefault(cluster.watch().orElseThrow().kind(), 0) > voters;
-            boolean isDifferent = !hasObservers || different.contains(cluster.alias());
+            boolean hasQuorum =
+                    2 * monitors.getOrDefault(cluster.monitoring().orElseThrow().kind(), 0) > voters;
+            boolean isDifferent = !hasQuorum || different.contains(cluster.alias());
             if (isDifferent != progress.isDifferent) {
-                progress.comparedNanos = now - LASTING.toNanos(); // a condition may have ended
+                progress.comparedNanos = now - WARNING_INTERVAL.toNanos(); // a condition may have ended
             }
             progress.isDifferent = isDifferent;
             progress.changedNanos = changed.contains(cluster.alias()) ? now : progress.changedNanos;
@@ -510,40 +523,41 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /** What the group knows of the servers. After their list has changed, only which ones are eligible. */
-    static Map<HostPort, Server> knownFromLog(RegisteredCluster cluster) {
-        Watch watch = cluster.watch().orElseThrow();
-        Map<HostPort, Server> known = new HashMap<>();
-        known.put(cluster.master().address(), Server.UNKNOWN);
-        watch.eligible().forEach(server -> known.put(server, Server.UNKNOWN));
-        watch.known()
+    static Map<HostPort, ServerStatus> knownFromLog(RegisteredCluster cluster) {
+        Monitoring monitoring = cluster.monitoring().orElseThrow();
+        Map<HostPort, ServerStatus> known = new HashMap<>();
+        known.put(cluster.master().address(), ServerStatus.UNKNOWN);
+        monitoring.eligible().forEach(server -> known.put(server, ServerStatus.UNKNOWN));
+        monitoring
+                .known()
                 .forEach(each -> known.put(
                         each.server(),
-                        Server.of(
+                        ServerStatus.of(
                                 "",
                                 each.run(),
                                 each.starts(),
                                 each.timeline(),
-                                History.parse(each.position()),
-                                History.NONE)));
+                                GtidSet.parse(each.position()),
+                                GtidSet.NONE)));
         return known;
     }
 
     /** Whether the log does not say yet which servers are known: others than before, restarted ones, or ones with a new history. */
-    static boolean mustRemember(Map<HostPort, Server> known, Map<HostPort, Server> before) {
+    static boolean mustRemember(Map<HostPort, ServerStatus> known, Map<HostPort, ServerStatus> before) {
         return !known.keySet().equals(before.keySet())
                 || known.entrySet().stream().anyMatch(each -> {
-                    Server old = Objects.requireNonNull(before.get(each.getKey()));
-                    Server now = each.getValue();
+                    ServerStatus old = Objects.requireNonNull(before.get(each.getKey()));
+                    ServerStatus now = each.getValue();
                     return !old.run().equals(now.run())
                             || old.starts() > now.starts()
-                            || !old.position().without(now.executed()).isUnknown();
+                            || !old.position().subtract(now.executed()).isEmpty();
                 });
     }
 
     /**
      * @param isLast whether the master has died, so that they say no more
      */
-    private void remember(RegisteredCluster cluster, Map<HostPort, Server> known, boolean isLast) {
+    private void remember(RegisteredCluster cluster, Map<HostPort, ServerStatus> known, boolean isLast) {
         List<KnownServer> servers = known.entrySet().stream()
                 .map(each -> new KnownServer(
                         each.getKey(),
@@ -570,52 +584,56 @@ public final class TopologyMonitor implements AutoCloseable {
         if (!isCurrent(cluster)) {
             return; // it has changed since the nodes were asked
         }
-        if (cluster.isClosing()) {
+        if (cluster.isDemoting()) {
             Status last = progress.status;
             boolean isKnown =
-                    last.condition() == Condition.MASTER_GONE && !last.command().isEmpty();
-            boolean isLong = last.condition() == Condition.MOVING
+                    last.condition() == Condition.DEAD_MASTER && !last.command().isEmpty();
+            boolean isLong = last.condition() == Condition.FAILOVER_RUNNING
                     && Instant.now().isAfter(last.since().plus(LONGEST_FAILOVER));
-            boolean isStuck = Objects.requireNonNull(cluster.moveOrNull()).isFailover() && (isKnown || isLong);
+            boolean isFailover =
+                    Objects.requireNonNull(cluster.reparentOrNull()).isFailover();
+            boolean isStuck = isFailover && (isKnown || isLong);
             update(
                     cluster,
                     progress,
                     isStuck
                             ? new Verdict(
                                     null,
-                                    Condition.MASTER_GONE,
-                                    "the master is gone, and its failover waits (heliograph cluster show says for which server)")
-                            : Verdict.keep(Condition.MOVING),
-                    isStuck ? "heliograph cluster switch " + cluster.alias() + " --any --master-is-off" : "");
+                                    Condition.DEAD_MASTER,
+                                    "the master is unreachable, and its failover is waiting for a server (see heliograph cluster show "
+                                            + cluster.alias() + ")")
+                            : Verdict.keep(isFailover ? Condition.FAILOVER_RUNNING : Condition.SWITCHOVER_RUNNING),
+                    isStuck ? "heliograph failover " + cluster.alias() : "");
             return;
         }
         boolean wasUnseen = progress.isUnseen;
         progress.isUnseen = view == null;
         if (view == null) {
-            progress.goneSince = null;
+            progress.deadSince = null;
             // the answer of a busy node can be late once
             Status last = progress.status;
             if (wasUnseen) {
-                update(cluster, progress, Verdict.keep(Condition.NO_QUORUM_OF_OBSERVERS), "");
+                update(cluster, progress, Verdict.keep(Condition.NO_MONITORING_QUORUM), "");
             } else {
                 progress.status = last.withoutProposal();
             }
             return;
         }
-        Map<HostPort, Server> before = knownFromLog(cluster);
-        Map<HostPort, Server> known = MasterDecision.nextKnown(cluster.master().address(), before, view);
-        Move move = cluster.moveOrNull();
-        if (cluster.isMoving() && move != null && before.containsKey(move.from())) {
-            // until it follows, another server may get its address
-            known.putIfAbsent(move.from(), Objects.requireNonNull(before.get(move.from())));
+        Map<HostPort, ServerStatus> before = knownFromLog(cluster);
+        Map<HostPort, ServerStatus> known =
+                MasterDecision.nextKnown(cluster.master().address(), before, view);
+        Reparent reparent = cluster.reparentOrNull();
+        if (cluster.isReparenting() && reparent != null && before.containsKey(reparent.from())) {
+            // until the old master rejoins, another server may get its address
+            known.putIfAbsent(reparent.from(), Objects.requireNonNull(before.get(reparent.from())));
         }
-        Verdict seen = judge(cluster, progress, before, known, view);
+        Verdict seen = diagnose(cluster, progress, before, known, view);
         String maintenance = Preference.maintenance(cluster, cluster.master().address());
-        Verdict verdict = seen.condition() == Condition.MASTER_GONE && !maintenance.isEmpty()
+        Verdict verdict = seen.condition() == Condition.DEAD_MASTER && !maintenance.isEmpty()
                 ? new Verdict(
                         seen.masterOrNull(),
                         Condition.MASTER_IN_MAINTENANCE,
-                        "the master does not respond, and " + maintenance)
+                        "the master is unreachable, and " + maintenance)
                 : seen;
         update(cluster, progress, verdict, command(cluster, verdict, view));
         if (log.status().isLeader()) {
@@ -627,11 +645,11 @@ public final class TopologyMonitor implements AutoCloseable {
      * @param before what the log says of the servers
      * @param known what it should say now
      */
-    private Verdict judge(
+    private Verdict diagnose(
             RegisteredCluster cluster,
             Progress progress,
-            Map<HostPort, Server> before,
-            Map<HostPort, Server> known,
+            Map<HostPort, ServerStatus> before,
+            Map<HostPort, ServerStatus> known,
             TopologyView view) {
         HostPort master = cluster.master().address();
         Optional<HostPort> back = returned(state.get(), cluster, view);
@@ -644,47 +662,50 @@ public final class TopologyMonitor implements AutoCloseable {
                 && isBack(progress, master, verdict.condition(), before, view)) {
             return new Verdict(master, verdict.condition());
         }
-        boolean isAsked =
-                view.servers().values().stream().noneMatch(each -> each.state() == Observation.State.NOT_ASKED);
-        if (isAsked) {
-            progress.askedNanos = clock.getAsLong();
+        boolean isProbed =
+                view.servers().values().stream().noneMatch(each -> each.state() == ProbeResult.State.NOT_PROBED);
+        if (isProbed) {
+            progress.probedNanos = clock.getAsLong();
         } else if (verdict.newMaster().isEmpty()
                 && NEEDS_ALL_SERVERS.contains(verdict.condition())
-                && clock.getAsLong() - Math.max(progress.askedNanos, progress.revisedNanos)
+                && clock.getAsLong() - Math.max(progress.probedNanos, progress.revisedNanos)
                         < LONGEST_SETTLING.toNanos()) {
             verdict = Verdict.keep(Condition.NONE);
         }
         if (!verdict.equals(Verdict.keep(Condition.NONE))) {
             return verdict;
         }
-        Optional<Verdict> differing = differing(cluster).stream()
-                .flatMap(server -> Stream.ofNullable(difference(server, master, view)))
+        Optional<Verdict> errantServers = errantServers(cluster).stream()
+                .flatMap(server -> Stream.ofNullable(errantTransactions(server, master, view)))
                 .findFirst();
-        if (differing.isPresent() || cluster.policy().isSuspended()) {
-            return differing.orElse(Verdict.keep(Condition.FAILOVER_SUSPENDED));
+        boolean awaitsProbe = !isProbed && !progress.isFromLog && OF_REPLICAS.contains(progress.status.condition());
+        progress.isFromLog = errantServers.isPresent() || cluster.policy().isSuspended();
+        if (progress.isFromLog) {
+            return errantServers.orElse(new Verdict(null, Condition.FAILOVER_UNAVAILABLE, SUSPENDED));
         }
-        return Successors.of(cluster, view.withAliases())
+        return Candidates.of(cluster, view.withAliases())
                 .faulty()
-                .map(replica -> new Verdict(null, replica.condition(), replica.sentence()))
-                // the answer of a calm replica can be late
+                .map(replica -> new Verdict(null, replica.condition(), replica.message(), replica.server()))
+                // the probe of a replica in a stable cluster can be late
                 .orElse(
-                        isAsked || !OF_REPLICAS.contains(progress.status.condition())
-                                ? verdict
-                                : new Verdict(null, progress.status.condition(), progress.status.detail()));
+                        awaitsProbe
+                                ? new Verdict(
+                                        null, progress.status.condition(), progress.status.detail(), progress.server)
+                                : verdict);
     }
 
-    /** The writes that a former master has, and the new one lacks; null if it follows. */
-    private static @Nullable Verdict difference(HostPort server, HostPort master, TopologyView view) {
-        Server former = view.get(server).server();
-        History more = former.executed()
-                .and(former.begunEver()) // MariaDB can follow although somebody has written there
-                .without(view.get(master).server().executed());
-        return view.rootOf(server).equals(master) && more.isUnknown()
+    /** The errant transactions of a former master; null if it has none, and has rejoined. */
+    private static @Nullable Verdict errantTransactions(HostPort server, HostPort master, TopologyView view) {
+        ServerStatus former = view.get(server).server();
+        GtidSet more = former.executed()
+                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
+                .subtract(view.get(master).server().executed());
+        return view.rootOf(server).equals(master) && more.isEmpty()
                 ? null
                 : new Verdict(
                         null,
-                        Condition.FORMER_MASTER_DIFFERS,
-                        more.isUnknown()
+                        Condition.ERRANT_TRANSACTIONS,
+                        more.isEmpty()
                                 ? ""
                                 : server + " has " + more.size() + " transactions that " + master + " lacks: " + more,
                         server);
@@ -694,8 +715,8 @@ public final class TopologyMonitor implements AutoCloseable {
     private void act(
             RegisteredCluster cluster,
             Progress progress,
-            Map<HostPort, Server> before,
-            Map<HostPort, Server> known,
+            Map<HostPort, ServerStatus> before,
+            Map<HostPort, ServerStatus> known,
             TopologyView view) {
         HostPort master = cluster.master().address();
         boolean isBlank = state.get().isBlank(cluster);
@@ -719,12 +740,16 @@ public final class TopologyMonitor implements AutoCloseable {
     }
 
     /**
-     * Whether a master whose keys are empty has returned, and nobody has promoted another server meanwhile.
+     * Whether a master whose keys are empty has returned, and no other server was promoted meanwhile.
      *
      * @param known when the master was lost
      */
     private boolean isBack(
-            Progress progress, HostPort master, Condition condition, Map<HostPort, Server> known, TopologyView view) {
+            Progress progress,
+            HostPort master,
+            Condition condition,
+            Map<HostPort, ServerStatus> known,
+            TopologyView view) {
         Long lost = progress.lostSince;
         // a new leader does not know since when; then each replica that has left the master counts
         long gone =
@@ -733,11 +758,11 @@ public final class TopologyMonitor implements AutoCloseable {
                 .filter(server -> !server.equals(master) && view.get(server).writable())
                 .anyMatch(server -> lost == null
                         ? known.containsKey(server) && !view.rootOf(server).equals(master)
-                        : view.get(server).past().changedMillis() <= gone);
+                        : view.get(server).history().changedMillis() <= gone);
         return (!isReplaced || progress.named.contains(master))
                 && switch (condition) {
-                    case NONE, NO_REPLICA, REPLICA_UNCLEAR, WRITABLE_REPLICA, SECOND_WRITABLE -> true;
-                    case MASTER_OUT_OF_SIGHT, MASTER_UNCLEAR -> view.isActive(master);
+                    case NONE, NO_REPLICA, REPLICA_PROBE_FAILED, WRITABLE_REPLICA, SPLIT_BRAIN -> true;
+                    case UNREACHABLE_MASTER, MASTER_PROBE_FAILED -> view.hasRunningReplica(master);
                     default -> false;
                 };
     }
@@ -750,21 +775,21 @@ public final class TopologyMonitor implements AutoCloseable {
     private boolean blank(RegisteredCluster cluster, Progress progress, TopologyView view) {
         HostPort master = cluster.master().address();
         // if no server responds, the network of the nodes may have failed
-        boolean isGone = MasterDecision.isDead(master, knownFromLog(cluster), view)
-                && view.servers().values().stream().anyMatch(Observation::isSeen);
-        if (!isGone || blankAfter.isZero()) {
-            progress.goneSince = null;
+        boolean isDead = MasterDecision.isDead(master, knownFromLog(cluster), view)
+                && view.servers().values().stream().anyMatch(ProbeResult::isReachable);
+        if (!isDead || blankAfter.isZero()) {
+            progress.deadSince = null;
             return false;
         }
-        long since = progress.goneSince == null ? clock.getAsLong() : progress.goneSince;
-        progress.goneSince = since;
+        long since = progress.deadSince == null ? clock.getAsLong() : progress.deadSince;
+        progress.deadSince = since;
         progress.lostSince = since;
         boolean isDue = roundNanos - since >= blankAfter.toNanos();
         if (isDue) {
             write(progress, () -> {
                 if (writes.blank(cluster.alias(), cluster.revision().value()) instanceof WriteOutcome.Committed done
                         && done.changed()) {
-                    LOG.warn("Master of {} is gone: its keys are empty until a master is published", cluster.alias());
+                    LOG.warn("Keys of {} blanked: its master is dead", cluster.alias());
                 }
             });
         }
@@ -779,12 +804,12 @@ public final class TopologyMonitor implements AutoCloseable {
                         replaced(state, cluster), cluster.master().address(), view);
     }
 
-    /** Addresses of the master that the nodes have replaced since a person or a tool has named one. */
+    /** Addresses of the master that the nodes have replaced since an operator or a tool last published one. */
     private static List<HostPort> replaced(ReplicatedState state, RegisteredCluster cluster) {
         List<HostPort> replaced = new ArrayList<>();
-        List<Failover> all = state.failovers().all();
+        List<MasterChange> all = state.history().all();
         for (int i = all.size() - 1; i >= 0; i--) {
-            Failover last = all.get(i);
+            MasterChange last = all.get(i);
             if (last.alias().equals(cluster.alias())) {
                 if (!last.reason().equals(OBSERVED)) {
                     break;
@@ -797,13 +822,13 @@ public final class TopologyMonitor implements AutoCloseable {
 
     private void publish(RegisteredCluster cluster, HostPort master) {
         boolean isReturned = replaced(state.get(), cluster).contains(master);
-        WriteOutcome outcome = writes.publishObserved(
+        WriteOutcome outcome = writes.publishDetected(
                 cluster.alias(), master, cluster.revision().value(), isReturned ? RETURNED : OBSERVED);
         if (outcome instanceof WriteOutcome.Committed committed && committed.changed()) {
             LOG.info(
                     master.equals(cluster.master().address())
-                            ? "Master of {} is {}: it is back"
-                            : "Master of {} is {}: it was promoted; before, it was {}",
+                            ? "Master of {} republished: {} is reachable again"
+                            : "Promotion in {} detected: {} replaces {}",
                     cluster.alias(),
                     master,
                     cluster.master().address());
@@ -812,84 +837,90 @@ public final class TopologyMonitor implements AutoCloseable {
 
     /** A complete command that ends the condition; empty if there is none, or if it could do harm. */
     private String command(RegisteredCluster cluster, Verdict verdict, TopologyView view) {
-        boolean isMySql = cluster.watch().orElseThrow().kind() == Watch.Kind.MYSQL;
+        boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
         HostPort server =
                 Objects.requireNonNullElse(verdict.server(), cluster.master().address());
-        if (!isWatched(cluster, verdict)) {
-            return "heliograph failovers"; // says who has named it: nobody should let the nodes log in there unseen
+        if (!isMonitored(cluster, verdict)) {
+            return "heliograph history " + cluster.alias(); // check who published it before the nodes log in there
         }
         String usual = verdict.condition().command(cluster.alias(), server);
         return switch (verdict.condition()) {
-            case WRITES_WAIT -> Objects.requireNonNull(view.get(server).server().stuck())
+            case WRITES_BLOCKED -> Objects.requireNonNull(
+                                            view.get(server).server().blockedWrites())
                                     .cause()
-                            == Server.Waiting.Cause.ACKNOWLEDGEMENT
+                            == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK
                     ? Condition.mysql(
                             server,
                             "set global rpl_semi_sync_"
                                     // only MySQL has such an identifier
                                     + (view.get(server).server().id().contains("-") ? "source" : "master")
                                     + "_enabled = 0")
-                    : Condition.MASTER_GONE.command(cluster.alias(), server);
-            case MASTER_GONE, WRITABLE_WITHOUT_DATA -> {
-                List<HostPort> able = Successors.of(cluster, view.withAliases()).able();
-                yield able.isEmpty()
+                    : Condition.DEAD_MASTER.command(cluster.alias(), server);
+            case DEAD_MASTER, STALE_WRITABLE_SERVER -> {
+                List<HostPort> eligible =
+                        Candidates.of(cluster, view.withAliases()).eligible();
+                yield eligible.isEmpty()
                                 || (cluster.policy().isAutomatic()
                                         && paused(cluster).isEmpty())
                         ? ""
                         : isMySql
                                 ? usual
-                                : "psql -h " + able.get(0).host() + " -p "
-                                        + able.get(0).port() + " -c 'select pg_promote()'";
+                                : "psql -h " + eligible.get(0).host() + " -p "
+                                        + eligible.get(0).port() + " -c 'select pg_promote()'";
             }
-            case WRITABLE_WITHOUT_PROOF -> usual;
-            case FAILOVER_SUSPENDED -> watch(cluster, " --failover");
+            case UNCONFIRMED_PROMOTION -> usual;
+            case FAILOVER_UNAVAILABLE -> cluster.policy().isSuspended()
+                    ? "heliograph cluster configure " + cluster.alias() + " --auto-failover"
+                    : "";
             default -> isMySql ? usual : "";
         };
     }
 
-    private static boolean isWatched(RegisteredCluster cluster, Verdict verdict) {
+    private static boolean isMonitored(RegisteredCluster cluster, Verdict verdict) {
         return verdict.server() == null
-                || cluster.watch().orElseThrow().servers().contains(verdict.server());
-    }
-
-    private static String watch(RegisteredCluster cluster, String more) {
-        return "heliograph cluster watch " + cluster.alias() + " "
-                + cluster.watch().orElseThrow().servers().stream()
-                        .map(HostPort::toString)
-                        .collect(Collectors.joining(" "))
-                + more;
+                || cluster.monitoring().orElseThrow().servers().contains(verdict.server());
     }
 
     /** Until when there is no automatic failover; empty if there is. */
     private String paused(RegisteredCluster cluster) {
-        long until = Math.max(state.get().pausedUntil(), cluster.wishes().pausedUntil(null));
+        long until = Math.max(state.get().pausedUntil(), cluster.restrictions().pausedUntil(null));
         return until > System.currentTimeMillis() ? "automatic failover is paused until " + Preference.text(until) : "";
     }
 
     private String advice(RegisteredCluster cluster, Verdict verdict, String command) {
-        if (verdict.condition() == Condition.MASTER_GONE && cluster.policy().isAutomatic()) {
+        if (verdict.condition() == Condition.DEAD_MASTER && cluster.policy().isAutomatic()) {
             String paused = paused(cluster);
             return !paused.isEmpty()
                     ? paused
                     : command.isEmpty()
-                            ? "Heliograph replaces it now; if not, heliograph cluster show says why"
+                            ? "automatic failover is on; if it does not start, heliograph cluster show names the blocker"
                             : verdict.condition().advice();
         }
-        return isWatched(cluster, verdict) ? verdict.condition().advice() : Condition.MASTER_NOT_WATCHED.advice();
+        if (verdict.detail().equals(SUSPENDED)) {
+            return "restore semi-synchronous replication, then turn automatic failover on again";
+        }
+        return (isMonitored(cluster, verdict) ? verdict.condition() : Condition.MASTER_UNMONITORED)
+                .advice(
+                        cluster.alias(),
+                        Objects.requireNonNullElse(
+                                verdict.server(), cluster.master().address()));
     }
 
     private Status update(RegisteredCluster cluster, Progress known, Verdict verdict, String command) {
         Status before = known.status;
         boolean isSame = before.condition() == verdict.condition();
         boolean isAgreed = Objects.equals(before.proposal(), verdict.masterOrNull());
+        String advice = advice(cluster, verdict, command);
         if (!isSame) {
             known.changedNanos = clock.getAsLong();
             LOG.warn(
-                    "Cluster {}: {}{}",
+                    "Condition of {} is {}: {}{}",
                     cluster.alias(),
-                    verdict.condition().message(),
-                    verdict.detail().isEmpty() ? "" : " (" + verdict.detail() + ")");
+                    verdict.condition().text(),
+                    verdict.detail().isEmpty() ? verdict.condition().description() : verdict.detail(),
+                    advice.isEmpty() ? "" : ": " + advice);
         }
+        known.server = verdict.server();
         known.status = verdict.equals(Verdict.keep(Condition.NONE))
                 ? Status.INITIAL
                 : new Status(
@@ -898,7 +929,7 @@ public final class TopologyMonitor implements AutoCloseable {
                         verdict.masterOrNull(),
                         isAgreed ? before.proposedNanos() : clock.getAsLong(),
                         verdict.detail(),
-                        advice(cluster, verdict, command),
+                        advice,
                         command);
         return known.status;
     }

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.daemon.topology.Observation.State;
+import io.heliograph.daemon.topology.ProbeResult.State;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,32 +20,34 @@ import org.jspecify.annotations.Nullable;
  * The servers of one cluster, as a majority of the nodes sees them.
  *
  * @param servers by address
- * @param wide servers that a majority of the nodes has an answer from
+ * @param reachedByMajority servers that a majority of the nodes has probed successfully
  * @param aliases other addresses of these servers, as a majority sees it
  */
-record TopologyView(Map<HostPort, Observation> servers, Set<HostPort> wide, Map<HostPort, HostPort> aliases) {
+record TopologyView(
+        Map<HostPort, ProbeResult> servers, Set<HostPort> reachedByMajority, Map<HostPort, HostPort> aliases) {
 
     /**
-     * Merges the reports of several nodes. A server is seen if any node sees it, and gone only if a majority got no response.
+     * Merges the reports of several nodes. A server is reachable if any node reaches it, and unreachable only if a
+     * majority gets no response.
      *
-     * @param watched all servers
+     * @param monitored all servers of the cluster
      * @param reports one for each node that responded
-     * @param freshMillis older observations do not count
+     * @param freshMillis maximum age of a probe result
      * @param voters number of nodes with a vote
      * @return empty if the reports are not those of a majority
      */
     static Optional<TopologyView> merge(
-            Collection<HostPort> watched,
-            Collection<Map<HostPort, Observation>> reports,
+            Collection<HostPort> monitored,
+            Collection<Map<HostPort, ProbeResult>> reports,
             long freshMillis,
             int voters) {
         if (2 * reports.size() <= voters) {
             return Optional.empty();
         }
-        Map<HostPort, List<Observation>> all = new HashMap<>();
+        Map<HostPort, List<ProbeResult>> all = new HashMap<>();
         Map<HostPort, HostPort> aliases = new HashMap<>();
         reports.forEach(report -> report.forEach((server, each) -> {
-            if (each.ageMillis() <= freshMillis && each.state() != State.NOT_ASKED) {
+            if (each.ageMillis() <= freshMillis && each.state() != State.NOT_PROBED) {
                 all.computeIfAbsent(server, unused -> new ArrayList<>()).add(each);
             }
         }));
@@ -55,7 +57,7 @@ record TopologyView(Map<HostPort, Observation> servers, Set<HostPort> wide, Map<
             reports.stream()
                     .flatMap(report -> Stream.ofNullable(report.get(server)))
                     .filter(each -> each.isAlias() && each.ageMillis() <= freshMillis)
-                    .collect(Collectors.groupingBy(Observation::source, Collectors.counting()))
+                    .collect(Collectors.groupingBy(ProbeResult::source, Collectors.counting()))
                     .forEach((same, nodes) -> {
                         if (2 * nodes > voters) {
                             aliases.put(server, same);
@@ -63,69 +65,69 @@ record TopologyView(Map<HostPort, Observation> servers, Set<HostPort> wide, Map<
                     });
         }
         all.keySet().removeAll(aliases.keySet());
-        Map<HostPort, Observation> merged = new HashMap<>();
-        watched.stream()
+        Map<HostPort, ProbeResult> merged = new HashMap<>();
+        monitored.stream()
                 .filter(server -> !aliases.containsKey(server))
-                .forEach(server -> merged.put(server, Observation.without(State.NOT_ASKED, "")));
-        Set<HostPort> wide = new HashSet<>();
+                .forEach(server -> merged.put(server, ProbeResult.without(State.NOT_PROBED, "")));
+        Set<HostPort> reachedByMajority = new HashSet<>();
         all.forEach((server, each) -> {
-            List<Observation> seen = each.stream().filter(Observation::isSeen).toList();
-            if (2 * seen.size() > voters) {
-                wide.add(server);
+            List<ProbeResult> reachable =
+                    each.stream().filter(ProbeResult::isReachable).toList();
+            if (2 * reachable.size() > voters) {
+                reachedByMajority.add(server);
             }
-            merged.put(server, seen.isEmpty() ? unseen(each, voters) : newest(seen));
+            merged.put(server, reachable.isEmpty() ? mergeFailures(each, voters) : newest(reachable));
         });
         merged.replaceAll((server, each) -> {
-            List<Past> pasts = reports.stream()
+            List<ServerHistory> histories = reports.stream()
                     .filter(report -> report.containsKey(server))
-                    .map(report -> report.get(server).past())
+                    .map(report -> report.get(server).history())
                     .toList();
-            return each.with(Past.merge(pasts, each.isSeen() ? each.past() : null));
+            return each.with(ServerHistory.merge(histories, each.isReachable() ? each.history() : null));
         });
-        return Optional.of(new TopologyView(merged, wide, aliases));
+        return Optional.of(new TopologyView(merged, reachedByMajority, aliases));
     }
 
-    private static Observation newest(List<Observation> observations) {
-        return observations.stream()
-                .min(Comparator.comparingLong(Observation::ageMillis))
+    private static ProbeResult newest(List<ProbeResult> probes) {
+        return probes.stream()
+                .min(Comparator.comparingLong(ProbeResult::ageMillis))
                 .orElseThrow();
     }
 
-    private static Observation unseen(List<Observation> observations, int voters) {
-        Optional<Observation> response = observations.stream()
-                .filter(each -> each.state() == State.UNCLEAR)
-                .findFirst();
+    private static ProbeResult mergeFailures(List<ProbeResult> probes, int voters) {
+        Optional<ProbeResult> response =
+                probes.stream().filter(each -> each.state() == State.FAILED).findFirst();
         State state =
-                response.isPresent() ? State.UNCLEAR : 2 * observations.size() > voters ? State.GONE : State.NOT_ASKED;
-        Observation one = response.orElse(observations.get(0));
-        return Observation.without(state, one.note()).withAge(one.ageMillis());
+                response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? State.UNREACHABLE : State.NOT_PROBED;
+        ProbeResult one = response.orElse(probes.get(0));
+        return ProbeResult.without(state, one.note()).withAge(one.ageMillis());
     }
 
-    /** Also with the other addresses of the servers. */
-    Map<HostPort, Observation> withAliases() {
-        Map<HostPort, Observation> all = new HashMap<>(servers);
-        aliases.forEach((server, same) -> all.put(server, Observation.alias(same, false)));
+    /** The servers, plus an entry for each alias. */
+    Map<HostPort, ProbeResult> withAliases() {
+        Map<HostPort, ProbeResult> all = new HashMap<>(servers);
+        aliases.forEach((server, same) -> all.put(server, ProbeResult.alias(same, false)));
         return all;
     }
 
-    Observation get(@Nullable HostPort server) {
-        Observation at = server == null ? null : servers.get(server);
-        return at == null ? Observation.without(State.NOT_ASKED, "") : at;
+    ProbeResult get(@Nullable HostPort server) {
+        ProbeResult at = server == null ? null : servers.get(server);
+        return at == null ? ProbeResult.without(State.NOT_PROBED, "") : at;
     }
 
-    /** The server at the top of a chain in which each receives from the next; of a ring, its writable one. */
+    /** The top of the running replication chain above a server; in circular replication, the writable member of the ring. */
     HostPort rootOf(HostPort server) {
         return rootOf(server, null);
     }
 
     /**
-     * @param end where the chain ends in any case; null for nowhere
+     * @param end a server at which to stop; null for none
      */
     HostPort rootOf(HostPort server, @Nullable HostPort end) {
         Set<HostPort> path = new LinkedHashSet<>();
         HostPort at = server;
         while (path.add(at)) {
-            Observation here = get(at);
+            ProbeResult here = get(at);
             HostPort source = here.source();
             if (at.equals(end) || !here.receiving() || source == null || !servers.containsKey(source)) {
                 return at;
@@ -139,24 +141,24 @@ record TopologyView(Map<HostPort, Observation> servers, Set<HostPort> wide, Map<
                 .orElseThrow();
     }
 
-    /** Whether a server, and a replica that receives from it if there is one, were asked within this time. */
+    /** Whether the server and, if it has running replicas, one of them were probed within this time. */
     boolean isNewerThan(long millis, HostPort server) {
         return get(server).ageMillis() < millis
-                && (!isActive(server)
+                && (!hasRunningReplica(server)
                         || servers.values().stream()
                                 .anyMatch(each ->
                                         each.receiving() && server.equals(each.source()) && each.ageMillis() < millis));
     }
 
-    /** Whether a server gets something from this one now, and may not apply it. */
-    boolean isHeard(HostPort server) {
+    /** Whether any replica's receiver thread is connected to this server, even if its applier has stopped. */
+    boolean hasConnectedReplica(HostPort server) {
         return servers.values().stream()
-                .anyMatch(each -> each.isSeen() && each.isConnected() && server.equals(each.source()));
+                .anyMatch(each -> each.isReachable() && each.isConnected() && server.equals(each.source()));
     }
 
-    /** Whether a server receives from this one now. */
-    boolean isActive(HostPort server) {
+    /** Whether any replica is replicating from this server. */
+    boolean hasRunningReplica(HostPort server) {
         return servers.values().stream()
-                .anyMatch(each -> each.isSeen() && each.receiving() && server.equals(each.source()));
+                .anyMatch(each -> each.isReachable() && each.receiving() && server.equals(each.source()));
     }
 }

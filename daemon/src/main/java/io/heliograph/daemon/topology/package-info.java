@@ -1,4 +1,4 @@
-/** Observes database servers, and finds out which one is the master. */
+/** Monitors database servers, diagnoses each cluster, and detects promotions. */
 @NullMarked
 package io.heliograph.daemon.topology;
 

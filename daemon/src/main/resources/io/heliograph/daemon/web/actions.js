@@ -54,16 +54,16 @@ export function actions(refresh) {
   return {
     publish: (cluster) =>
       openDialog({
-        title: "Publish another master of " + cluster.alias,
+        title: "Publish a master for " + cluster.alias,
         text: (values) =>
-          "Every store names another master of " + cluster.alias + ": instead of " + cluster.master + ", " + (values.master?.trim() || "the one entered below") + ". No database server changes: this one must accept writes already. If the master is no longer " + cluster.master + ", nothing happens.",
+          "The master of " + cluster.alias + " changes in every store from " + cluster.master + " to " + (values.master?.trim() || "the server entered below") + ". No database is changed: the new master must already be writable. The request is rejected if the master is no longer " + cluster.master + ".",
         fields: [
           { name: "master", label: "New master", placeholder: "host:port", required: true },
-          { name: "reason", label: "Reason, for the list of failovers" },
+          { name: "reason", label: "Reason, for the history" },
         ],
         button: "Publish",
         action: async (values) => {
-          await send("POST", part(cluster.alias) + "/failover", { master: values.master.trim(), expected: cluster.master, reason: values.reason });
+          await send("PUT", part(cluster.alias) + "/master", { master: values.master.trim(), expected: cluster.master, reason: values.reason });
           refresh();
         },
       }),
@@ -71,39 +71,37 @@ export function actions(refresh) {
       let content = [];
       let text = "";
       try {
-        const watch = await send("GET", part(cluster.alias) + "/watch");
-        content = [servers(watch)];
-        text = watch.message + (watch.blank ? ". The keys are empty until a master is published." : "");
+        const topology = await send("GET", part(cluster.alias) + "/topology");
+        content = [servers(topology)];
+        text = topology.message + (topology.blank ? ". The keys are empty until a master is published." : "");
       } catch (e) {
         text = e.message;
       }
       openDialog({ title: "Servers of " + cluster.alias, text, content, button: "Close", action: async () => {} });
     },
-    // to is null for the best replica
-    move: async (watch, to) => {
-      const path = part(watch.alias) + "/switch";
-      const master = watch.servers.find((server) => server.server === watch.master);
-      const answers = Object.values(master?.observations ?? {});
-      const masterIsOff = watch.condition === "writes-wait" || !answers.some((each) => each.state === "seen");
-      let plan = { problems: [] };
+    // A switchover or failover, confirmed after a dry run. If candidate is undefined, the leader chooses one.
+    reparent: async (topology, kind, candidate) => {
+      const path = part(topology.alias) + "/" + kind;
+      const isFailover = kind === "failover";
+      let plan;
       try {
-        plan = await send("POST", path, { to, masterIsOff, check: true });
+        plan = await send("POST", path, { candidate, dryRun: true });
       } catch (e) {
-        plan.problems = [e.message];
+        plan = { blockers: [{ message: e.message }] };
       }
-      const next = plan.to ?? to ?? "the best replica";
-      const lost = plan.lost > 0 ? "At least " + plan.lost + " of its transactions are on no other server, and are lost. " : "As far as the nodes have seen, " + next + " has all its writes. ";
+      const blockers = plan.blockers.map((blocker) => blocker.message + (blocker.name ? " (" + blocker.name + ")" : ""));
+      const loss = plan.lostTransactions > 0 ? "At least " + plan.lostTransactions + " transactions exist only on the old master, and will be lost. " : "As of the last probe, " + plan.to + " has all transactions of the old master. ";
       openDialog({
-        title: masterIsOff ? "Replace the master of " + watch.alias : "Move the master of " + watch.alias,
-        text: plan.problems.length
-          ? "This is not possible now: " + plan.problems.join("; ")
-          : masterIsOff
-            ? next + " replaces " + watch.master + ". " + lost + "Make sure that " + watch.master + " is off: applications that still reach it would write there."
-            : "The master moves from " + watch.master + " to " + next + ". Writes stop for a moment, and none is lost. All other servers follow the new master.",
-        button: plan.problems.length ? "Close" : masterIsOff ? "Replace it" : "Move",
+        title: (isFailover ? "Failover of " : "Switchover of ") + topology.alias,
+        text: blockers.length
+          ? (blockers.length > 1 ? "Blockers: " : "Blocker: ") + blockers.join("; ")
+          : isFailover
+            ? plan.to + " is promoted in place of " + topology.master + ". " + loss + "Make sure that " + topology.master + " is down or fenced: applications that still reach it would cause a split brain."
+            : topology.master + " is demoted, " + plan.to + " is promoted, and the other servers are repointed to it. Writes pause briefly; no transaction is lost.",
+        button: blockers.length ? "Close" : isFailover ? "Start failover" : "Start switchover",
         action: async () => {
-          if (!plan.problems.length) {
-            await send("POST", path, { to: plan.to, masterIsOff });
+          if (!blockers.length) {
+            await send("POST", path, { candidate: plan.to });
             refresh();
           }
         },

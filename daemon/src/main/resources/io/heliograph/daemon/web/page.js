@@ -12,7 +12,7 @@ const MAX_RECONNECT_MS = 30000;
 // An unknown token is retried once a minute, because it may be created later. The node blocks an address after ten failed
 // logins in a minute.
 const REJECTED_TOKEN_MS = 60000;
-// Each asks all nodes for the servers of its cluster.
+// Each tree costs a request to every node.
 const MAX_TREES = 6;
 const byId = (id) => document.getElementById(id);
 const act = actions(() => refreshSoon());
@@ -28,15 +28,15 @@ let reconnectMs = MIN_RECONNECT_MS;
 let rejectedToken = null;
 
 function draw() {
-  const { nodes, clusters, pending, failovers, status } = last;
+  const { nodes, clusters, pending, history, status } = last;
   const first = nodes.find((node) => node.reachable);
-  byId("group").textContent = first ? shown(first.cluster) : "";
+  byId("group").textContent = first ? shown(first.group) : "";
   byId("version").textContent = first ? "Version " + shown(first.version) : "";
   const { severity, text, advice } = status.headline;
   headline({ kind: KINDS[severity], text, todo: [advice, status.others && "Also: " + status.others, ...(status.pauses ?? [])] });
   ifChanged("centres", nodes, () => byId("centres").replaceChildren(...centres(nodes, act)));
-  ifChanged("grid", [nodes, clusters, pending, failovers], drawGrid);
-  ifChanged("failovers", failovers, () => byId("failovers").replaceChildren(...timeline(failovers)));
+  ifChanged("grid", [nodes, clusters, pending, history], drawGrid);
+  ifChanged("history", history, () => byId("history").replaceChildren(...timeline(history)));
   ifChanged("drift", nodes, () => byId("drift").replaceChildren(...drift(nodes)));
 }
 
@@ -64,8 +64,8 @@ function ifChanged(part, data, drawPart) {
 }
 
 function drawGrid() {
-  const { nodes, clusters, pending, failovers } = last;
-  const rows = grid(clusters, nodes, pending, byId("filter").value, act, failovers);
+  const { nodes, clusters, pending, history } = last;
+  const rows = grid(clusters, nodes, pending, byId("filter").value, act, history);
   const table = byId("grid");
   table.tHead.replaceChildren(rows.head);
   table.tBodies[0].replaceChildren(...rows.body);
@@ -74,29 +74,29 @@ function drawGrid() {
   byId("grid-more").textContent = rows.left + " more. Clusters with problems come first; use the filter to find others.";
 }
 
-// The clusters that matter most, with their servers.
+// The replication trees of the monitored clusters, the most severe condition first.
 async function drawTrees() {
-  const watched = worstFirst(last.clusters.filter((cluster) => cluster.condition), byId("filter").value);
+  const monitored = worstFirst(last.clusters.filter((cluster) => cluster.condition), byId("filter").value);
   const trees = await Promise.all(
-    watched.slice(0, MAX_TREES).map(async (cluster) => {
+    monitored.slice(0, MAX_TREES).map(async (cluster) => {
       try {
-        return { ...(await send("GET", "v1/clusters/" + encodeURIComponent(cluster.alias) + "/watch")), alias: cluster.alias };
+        return { ...(await send("GET", "v1/clusters/" + encodeURIComponent(cluster.alias) + "/topology")), alias: cluster.alias };
       } catch (e) {
         return null; // it is in the table below
       }
     })
   );
-  const known = trees.filter((watch) => watch);
+  const known = trees.filter((topology) => topology);
   const hint = last.clusters.length
-    ? watched.length > MAX_TREES
-      ? watched.length - MAX_TREES + " more observed clusters are below. Those with problems come first; use the filter to find others."
+    ? monitored.length > MAX_TREES
+      ? monitored.length - MAX_TREES + " more monitored clusters are below. Those with problems come first; use the filter to find others."
       : ""
-    : "No clusters yet. Register the first one: heliograph cluster set orders db1:3306";
+    : "No clusters yet. Register the first one: heliograph cluster add orders db1:3306";
   byId("trees-more").hidden = !hint;
   byId("trees-more").textContent = hint;
   // ages change all the time
   const data = JSON.stringify(known, (name, value) => (name === "ageMillis" || name === "sinceMillis" ? undefined : value));
-  ifChanged("trees", data, () => byId("trees").replaceChildren(...known.map((watch) => tree(watch.alias, watch, act))));
+  ifChanged("trees", data, () => byId("trees").replaceChildren(...known.map((topology) => tree(topology.alias, topology, act))));
 }
 
 function banner(text) {
@@ -110,7 +110,7 @@ function forget() {
   for (const id of ["group", "clusters-count", "version"]) {
     byId(id).textContent = "";
   }
-  for (const id of ["centres", "failovers", "drift", "trees"]) {
+  for (const id of ["centres", "history", "drift", "trees"]) {
     byId(id).replaceChildren();
   }
   byId("grid").tHead.replaceChildren();
@@ -133,18 +133,18 @@ async function refresh() {
       // check the token with one request first: four failed logins at once would soon block this address
       await send("GET", "v1/node");
     }
-    const [status, clusters, pending, failovers] = await Promise.all([
+    const [status, clusters, pending, history] = await Promise.all([
       send("GET", "v1/status"),
       send("GET", "v1/clusters"),
       send("GET", "v1/pending"),
-      send("GET", "v1/failovers"),
+      send("GET", "v1/history"),
     ]);
     if (current !== token.get()) {
       again = true;
       return;
     }
     rejectedToken = null;
-    last = { status, nodes: status.nodes, clusters, pending, failovers };
+    last = { status, nodes: status.nodes, clusters, pending, history };
     banner("");
     draw();
     await drawTrees();

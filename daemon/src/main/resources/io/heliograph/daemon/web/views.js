@@ -4,7 +4,7 @@
 export const KINDS = { ok: "good", warning: "late", critical: "bad" };
 const MARKS = { warning: { mark: "◆", kind: "odd" }, critical: { mark: "■", kind: "down" } };
 const MAX_ROWS = 200;
-const MAX_FAILOVERS = 30;
+const MAX_HISTORY = 30;
 // Clusters with more trouble come first; an outdated store counts 2.
 const TROUBLE = { warning: 1, critical: 3 };
 
@@ -127,13 +127,13 @@ function isAhead(revision, node) {
   return Math.floor(revision / 2 ** 40) === node.epoch && revision % 2 ** 40 > node.lastApplied;
 }
 
-// The master that a store names if it holds an older revision; failovers begin with the newest.
-function heldMaster(cluster, revision, failovers) {
-  const missed = failovers.filter((failover) => failover.cluster === cluster.alias && failover.revision > revision);
+// The master that a store still has at an older revision. The history is ordered newest first.
+function heldMaster(cluster, revision, history) {
+  const missed = history.filter((change) => change.cluster === cluster.alias && change.revision > revision);
   return missed.length ? "still names " + missed[missed.length - 1].from : "";
 }
 
-function cell(cluster, node, pending, failovers) {
+function cell(cluster, node, pending, history) {
   if (!node.reachable) {
     return { trouble: 1, node: el("td", { class: "cell" }, el("span", { class: "none" }, "? unknown")) };
   }
@@ -149,7 +149,7 @@ function cell(cluster, node, pending, failovers) {
     const late = known?.stores.get(store.name)?.get(head);
     if (late) {
       const state = store.state === "up" ? { mark: "▲", word: "pending", kind: "late" } : storeState(store);
-      const holds = late.delivered ? heldMaster(cluster, late.delivered, failovers) || "holds " + revision(late.delivered) : "";
+      const holds = late.delivered ? heldMaster(cluster, late.delivered, history) || "holds " + revision(late.delivered) : "";
       const since = store.lagSeconds > 0 ? ", " + seconds(store.lagSeconds) : "";
       lines.push(
         el("div", {}, mark(state), " " + store.name + " ", el("span", { class: state.kind }, state.word + since), " ", el("span", { class: "revision" }, holds)),
@@ -168,7 +168,7 @@ function cell(cluster, node, pending, failovers) {
   return { trouble, node: el("td", { class: "cell" }, ...lines, current || !lines.length ? good : null) };
 }
 
-// What a person should know about the master of a watched cluster.
+// The condition of a monitored cluster, if it has one.
 function condition(cluster) {
   const name = cluster.condition && cluster.condition !== "none" ? cluster.condition : "";
   const words = [name, cluster.proposal ? "new master " + cluster.proposal : "", cluster.blank ? "keys are empty" : ""].filter((word) => word);
@@ -177,106 +177,113 @@ function condition(cluster) {
   return words.length ? [el("div", { class: "why" }, sign ? mark(sign) : null, " " + words.join(", ") + message)] : [];
 }
 
-// The newest answer that any node has got from a server.
+// The latest successful probe of a server by any node; otherwise any probe.
 function newest(server) {
-  const all = Object.values(server.observations);
-  const answers = all.filter((each) => each.state === "seen").sort((a, b) => a.ageMillis - b.ageMillis);
-  return answers[0] ?? all[0] ?? { state: "not_asked", note: "" };
+  const all = Object.values(server.probes);
+  const successful = all.filter((each) => each.state === "reachable").sort((a, b) => a.ageMillis - b.ageMillis);
+  return successful[0] ?? all[0] ?? { state: "not_probed", note: "" };
 }
 
-// What a person reads about one server, and whether it could be the master.
-function serverState(server, watch) {
-  const seen = newest(server);
-  if (server.server === watch.master) {
-    const isDead = seen.state === "gone";
-    return isDead ? { mark: "■", kind: "down", text: "master, does not respond" } : seen.writable ? { mark: "●", kind: "up", text: "master" } : { mark: "◆", kind: "odd", text: "master, " + (seen.state === "seen" ? "read-only" : "unclear: " + seen.note) };
+// The mark and label of a server: its role, its replication lag, or the blocker of its promotion.
+function serverState(server, topology) {
+  const probe = newest(server);
+  if (server.server === topology.master) {
+    const isDead = probe.state === "unreachable";
+    return isDead ? { mark: "■", kind: "down", text: "master, unreachable" } : probe.writable ? { mark: "●", kind: "up", text: "master" } : { mark: "◆", kind: "odd", text: "master, " + (probe.state === "reachable" ? "read-only" : probe.state === "failed" ? "probe failed: " + probe.note : "not probed") };
   }
   if (!server.eligible) {
-    return { mark: seen.state === "gone" ? "■" : "◆", kind: seen.state === "gone" ? "down" : "odd", text: server.obstacle || "not known yet" };
+    return { mark: probe.state === "unreachable" ? "■" : "◆", kind: probe.state === "unreachable" ? "down" : "odd", text: server.blocker || "not probed yet" };
   }
   return { mark: "●", kind: "up", text: server.lagSeconds === null ? "" : seconds(server.lagSeconds).replace(".0", "") + " behind" };
 }
 
-function serverLine(server, watch, actions) {
-  const state = serverState(server, watch);
-  const isMaster = server.server === watch.master;
-  const isMySql = watch.kind === "mysql";
-  const canMove = isMySql && (isMaster ? watch.servers.some((each) => each.eligible) : server.eligible);
-  const name = { type: "button", class: "quiet small", "data-key": "move " + server.server };
+// A switchover needs a master that is reachable and can commit.
+function needsFailover(topology) {
+  const master = topology.servers.find((server) => server.server === topology.master);
+  return topology.condition === "writes-blocked" || !master || newest(master).state !== "reachable";
+}
+
+function serverLine(server, topology, actions) {
+  const state = serverState(server, topology);
+  const isMaster = server.server === topology.master;
+  const hasCandidate = topology.monitoring.kind === "mysql" && (isMaster ? topology.servers.some((each) => each.eligible) : server.eligible);
+  const kind = needsFailover(topology) ? "failover" : "switchover";
+  const label = (kind === "failover" ? "Failover" : "Switchover") + (isMaster ? "…" : " to this replica…");
+  const button = { type: "button", class: "quiet small", "data-key": "reparent " + server.server };
   return el(
     "div",
     { class: "server", "data-server": server.server },
     mark(state),
     el("span", { class: "mono" }, server.server),
     el("span", { class: state.kind === "up" ? "none" : "why" }, state.text),
-    canMove ? el("button", { ...name, onclick: () => actions.move(watch, isMaster ? null : server.server) }, isMaster ? (state.kind === "down" ? "Replace it…" : "Move the master…") : "Make it the master…") : null
+    hasCandidate ? el("button", { ...button, onclick: () => actions.reparent(topology, kind, isMaster ? undefined : server.server) }, label) : null
   );
 }
 
 // The replicas of a server, by data centre, each with its own replicas below it.
-function below(source, watch, actions, path) {
-  const replicas = watch.servers.filter((server) => {
+function below(source, topology, actions, path) {
+  const replicas = topology.servers.filter((server) => {
     const from = newest(server).source;
-    const isLost = source === watch.master && !watch.servers.some((each) => each.server === from);
-    return server.server !== watch.master && !path.includes(server.server) && (from === source || isLost);
+    const hasUnknownSource = source === topology.master && !topology.servers.some((each) => each.server === from);
+    return server.server !== topology.master && !path.includes(server.server) && (from === source || hasUnknownSource);
   });
-  replicas.sort((a, b) => ((a.place ?? "~") + a.server < (b.place ?? "~") + b.server ? -1 : 1));
+  replicas.sort((a, b) => ((a.dataCentre ?? "~") + a.server < (b.dataCentre ?? "~") + b.server ? -1 : 1));
   const items = [];
   replicas.forEach((server, i) => {
-    if (server.place && server.place !== replicas[i - 1]?.place) {
-      items.push(el("li", { class: "place" }, server.place));
+    if (server.dataCentre && server.dataCentre !== replicas[i - 1]?.dataCentre) {
+      items.push(el("li", { class: "data-centre" }, server.dataCentre));
     }
-    items.push(el("li", {}, serverLine(server, watch, actions), ...below(server.server, watch, actions, [...path, server.server])));
+    items.push(el("li", {}, serverLine(server, topology, actions), ...below(server.server, topology, actions, [...path, server.server])));
   });
   return items.length ? [el("ul", {}, ...items)] : [];
 }
 
-function failoverState(watch) {
-  if (!watch.automaticFailover) {
-    return "automatic failover: off";
+function failoverState({ autoFailover, suspended, pausedUntil, cooldownUntil, maxDataLoss }) {
+  if (suspended || !autoFailover) {
+    return "automatic failover: " + (suspended ? "suspended" : "off");
   }
-  const until = watch.pausedUntil ? ", paused until " + new Date(watch.pausedUntil).toLocaleString() : watch.failoverWaitsUntil ? ", a person confirms the next one until " + new Date(watch.failoverWaitsUntil).toLocaleString() : "";
-  return "automatic failover: on" + until + (watch.mayLose ? ", may lose " + watch.mayLose : "");
+  const until = pausedUntil ? ", paused until " + new Date(pausedUntil).toLocaleString() : cooldownUntil ? ", in cooldown until " + new Date(cooldownUntil).toLocaleString() : "";
+  return "automatic failover: on" + until + (maxDataLoss ? ", maximum data loss " + maxDataLoss : "");
 }
 
-// A cluster as people draw it.
-export function tree(alias, watch, actions) {
-  const master = watch.servers.find((server) => server.server === watch.master) ?? { server: watch.master, observations: {}, eligible: false };
-  const sign = MARKS[watch.severity];
-  const problem = watch.condition === "none" ? [] : [el("p", { class: "why" }, sign ? mark(sign) : null, " " + watch.message)];
+// The replication tree of a cluster.
+export function tree(alias, topology, actions) {
+  const master = topology.servers.find((server) => server.server === topology.master) ?? { server: topology.master, probes: {}, eligible: false };
+  const sign = MARKS[topology.severity];
+  const problem = topology.condition === "none" ? [] : [el("p", { class: "why" }, sign ? mark(sign) : null, " " + topology.message)];
   return el(
     "article",
     { class: "card tree", "data-tree": alias },
-    el("div", { class: "card-head" }, el("h3", {}, alias), el("span", { class: "role" }, failoverState(watch))),
+    el("div", { class: "card-head" }, el("h3", {}, alias), el("span", { class: "role" }, failoverState(topology.monitoring))),
     ...problem,
-    master.place ? el("p", { class: "place" }, master.place) : null,
-    serverLine(master, watch, actions),
-    ...below(watch.master, watch, actions, [watch.master])
+    master.dataCentre ? el("p", { class: "data-centre" }, master.dataCentre) : null,
+    serverLine(master, topology, actions),
+    ...below(topology.master, topology, actions, [topology.master])
   );
 }
 
-// The servers of a watched cluster; one line for all nodes that see the same.
-export function servers(watch) {
+// The servers of a monitored cluster. Nodes with the same probe result share a row.
+export function servers(topology) {
   const rows = [];
-  for (const server of watch.servers) {
+  for (const server of topology.servers) {
     const groups = new Map();
-    for (const [node, seen] of Object.entries(server.observations)) {
-      const role = seen.state !== "seen" ? (seen.state === "gone" ? "no response" : "unclear") : seen.writable ? "writable" : "read-only";
-      const source = seen.source ? (seen.receiving ? "receives from " : "stopped, source ") + seen.source : "";
+    for (const [node, probe] of Object.entries(server.probes)) {
+      const role = probe.state !== "reachable" ? ({ unreachable: "unreachable", failed: "probe failed" }[probe.state] ?? "not probed") : probe.writable ? "writable" : "read-only";
+      const source = probe.source ? (probe.receiving ? "replicates from " : "stopped, source ") + probe.source : "";
       const same = JSON.stringify([role, source]);
-      const group = groups.get(same) ?? { role, source, nodes: [], since: 0, note: seen.note };
+      const group = groups.get(same) ?? { role, source, nodes: [], since: 0, note: probe.note };
       group.nodes.push(node);
-      group.since = Math.max(group.since, seen.sinceMillis);
+      group.since = Math.max(group.since, probe.sinceMillis);
       groups.set(same, group);
     }
-    const shownGroups = groups.size ? [...groups.values()] : [{ role: "not observed", source: "", nodes: [], since: 0, note: "" }];
+    const shownGroups = groups.size ? [...groups.values()] : [{ role: "not probed", source: "", nodes: [], since: 0, note: "" }];
     shownGroups.forEach((group, i) => {
       const kind = { writable: "up", "read-only": "none" }[group.role] ?? "odd";
       rows.push(
         el(
           "tr",
           {},
-          el("th", { scope: "row", class: "mono" }, i ? "" : server.server + (server.server === watch.master ? " (master)" : ""), i || !server.obstacle ? null : el("div", { class: "why" }, "cannot replace the master: it " + server.obstacle)),
+          el("th", { scope: "row", class: "mono" }, i ? "" : server.server + (server.server === topology.master ? " (master)" : ""), i || !server.blocker ? null : el("div", { class: "why" }, "blocker: " + server.blocker)),
           el("td", { class: kind + " role" }, group.role),
           el("td", {}, group.source, group.note ? el("div", { class: "why" }, group.note) : null),
           el("td", {}, group.nodes.join(", ")),
@@ -285,15 +292,15 @@ export function servers(watch) {
       );
     });
   }
-  const head = ["Server", "Role", "Replication", "Seen by", "For"].map((name) => el("th", { scope: "col" }, name));
+  const head = ["Server", "Role", "Replication", "Probed by", "For"].map((name) => el("th", { scope: "col" }, name));
   return el("div", { class: "scroll" }, el("table", { class: "servers" }, el("thead", {}, el("tr", {}, ...head)), el("tbody", {}, ...rows)));
 }
 
 const RECENT_MS = 3600000;
 
-// Since when the master is the master, and who made it that.
-function since(failover) {
-  return failover ? [el("div", { class: "why" }, "since " + new Date(failover.time).toLocaleString() + (failover.by ? ", by " + failover.by : ""))] : [];
+// When the master last changed, and who changed it.
+function since(change) {
+  return change ? [el("div", { class: "why" }, "master since " + new Date(change.time).toLocaleString() + (change.by ? ", by " + change.by : ""))] : [];
 }
 
 // Clusters with trouble first.
@@ -304,10 +311,10 @@ export function worstFirst(clusters, filter) {
     .sort((a, b) => (TROUBLE[b.severity] ?? 0) - (TROUBLE[a.severity] ?? 0) || (a.alias < b.alias ? -1 : 1));
 }
 
-export function grid(clusters, nodes, pending, filter, actions, failovers = []) {
+export function grid(clusters, nodes, pending, filter, actions, history = []) {
   const latest = new Map();
-  for (const failover of failovers) {
-    latest.set(failover.cluster, latest.get(failover.cluster) ?? failover);
+  for (const change of history) {
+    latest.set(change.cluster, latest.get(change.cluster) ?? change);
   }
   const changed = (cluster) => {
     const time = Date.parse(latest.get(cluster.alias)?.time ?? 0) || 0;
@@ -316,7 +323,7 @@ export function grid(clusters, nodes, pending, filter, actions, failovers = []) 
   const byNode = pendingByHead(pending);
   const rows = worstFirst(clusters, filter)
     .map((cluster) => {
-      const cells = nodes.map((node) => cell(cluster, node, byNode, failovers));
+      const cells = nodes.map((node) => cell(cluster, node, byNode, history));
       return { cluster, cells, trouble: Math.max(TROUBLE[cluster.severity] ?? 0, ...cells.map((each) => each.trouble)) };
     })
     .sort((a, b) => b.trouble - a.trouble || changed(b.cluster) - changed(a.cluster) || (a.cluster.alias < b.cluster.alias ? -1 : 1));
@@ -351,9 +358,9 @@ export function grid(clusters, nodes, pending, filter, actions, failovers = []) 
   return { head, body, total: rows.length, left: Math.max(0, rows.length - MAX_ROWS) };
 }
 
-function deliveredAt(failover) {
-  const decided = Date.parse(failover.time);
-  return Object.entries(failover.delivered).map(([node, stores]) => {
+function deliveredAt(change) {
+  const decided = Date.parse(change.time);
+  return Object.entries(change.delivered).map(([node, stores]) => {
     const times = Object.values(stores);
     if (times.some((time) => !time)) {
       return el("span", {}, node + ": not in all stores yet");
@@ -366,18 +373,18 @@ function deliveredAt(failover) {
   });
 }
 
-export function timeline(failovers) {
-  if (!failovers.length) {
-    return [el("li", { class: "empty" }, "No failovers yet.")];
+export function timeline(history) {
+  if (!history.length) {
+    return [el("li", { class: "empty" }, "No master has changed yet.")];
   }
-  return failovers.slice(0, MAX_FAILOVERS).map((failover) =>
+  return history.slice(0, MAX_HISTORY).map((change) =>
     el(
       "li",
-      { "data-revision": failover.revision },
-      el("div", {}, el("strong", {}, failover.cluster), "  ", el("span", { class: "mono" }, failover.from), " → ", el("span", { class: "mono" }, failover.to)),
-      failover.reason ? el("div", {}, failover.reason) : null,
-      el("div", { class: "when" }, new Date(failover.time).toLocaleString() + (failover.by ? "  by " + failover.by : "") + "  revision " + revision(failover.revision)),
-      el("div", { class: "where" }, ...deliveredAt(failover), ...failover.unreachable.map((node) => el("span", {}, node + ": does not respond")))
+      { "data-revision": change.revision },
+      el("div", {}, el("strong", {}, change.cluster), "  ", el("span", { class: "mono" }, change.from), " → ", el("span", { class: "mono" }, change.to), "  ", el("span", { class: "none" }, change.kind)),
+      change.reason && change.reason !== change.kind ? el("div", {}, change.reason) : null,
+      el("div", { class: "when" }, new Date(change.time).toLocaleString() + (change.by ? "  by " + change.by : "") + "  revision " + revision(change.revision)),
+      el("div", { class: "where" }, ...deliveredAt(change), ...change.unreachable.map((node) => el("span", {}, node + ": does not respond")))
     )
   );
 }

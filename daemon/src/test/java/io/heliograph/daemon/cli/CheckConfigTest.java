@@ -26,7 +26,7 @@ class CheckConfigTest {
         return Files.writeString(
                 directory.resolve("h.yaml"),
                 """
-                cluster: orders
+                group: orders
                 node: { id: dc1, data-dir: data }
                 raft:
                   listen: "127.0.0.1:%1$d"
@@ -63,7 +63,7 @@ class CheckConfigTest {
 
             Run.of("check-config", "-f", file.toString())
                     .expectDone(
-                            file + ": valid; node dc1 of cluster orders, 1 members, 1 stores besides the internal one");
+                            file + ": valid; node dc1 of group orders, 1 members, 1 stores besides the internal one");
 
             assertThat(lock.isValid()).isTrue();
             assertThat(files()).isEqualTo(before);

@@ -3,11 +3,7 @@ package io.heliograph.daemon.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.testing.Patience;
-import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -30,7 +26,7 @@ class ClientCommandsTest {
                     + "\"consul\":{\"epoch\":7,\"fenced\":true,\"problem\":\"\"},"
                     + "\"zk\":{\"epoch\":0,\"fenced\":false,\"problem\":\"away\"}}}";
 
-    private static final String LOOK = "GET /v1/epoch?everywhere=true";
+    private static final String READ_EPOCHS = "GET /v1/epoch?everywhere=true";
 
     private FakeServer server;
 
@@ -45,54 +41,9 @@ class ClientCommandsTest {
     }
 
     @Test
-    void when_clusters_are_listed_then_there_is_a_table() {
-        server.respond(
-                200,
-                "[{\"alias\":\"orders\",\"master\":\"db1:3306\",\"revision\":12},"
-                        + "{\"alias\":\"u\",\"master\":\"db22:3306\",\"revision\":3}]");
-        Run.at(server, "cluster", "list")
-                .expectDone("ALIAS   MASTER     REVISION", "orders  db1:3306   12", "u       db22:3306  3");
-        assertThat(server.requests).containsExactly("GET /v1/clusters");
-    }
-
-    @Test
-    void when_clusters_have_conditions_then_the_list_says_how_bad_they_are_and_what_they_mean() {
-        server.respond(
-                200,
-                """
-                [{"alias":"a","master":"db1:1","revision":1,"severity":"critical","condition":"master-gone",
-                  "message":"it does not respond","blank":true},
-                 {"alias":"b","master":"db2:1","revision":2,"severity":"ok","condition":"none","message":"fine"},
-                 {"alias":"c","master":"db3:1","revision":3}]""");
-        Run.at(server, "cluster", "list")
-                .expectDone(
-                        "ALIAS  MASTER  REVISION  STATE         CONDITION",
-                        "a      db1:1   1         critical      master-gone: it does not respond; keys are empty",
-                        "b      db2:1   2         ok",
-                        "c      db3:1   3         not observed");
-    }
-
-    @Test
-    void when_a_server_is_in_maintenance_then_each_of_its_clusters_knows_it() {
-        server.respond(200, "[{\"alias\":\"orders\"}]");
-        Run.at(server, "maintenance", "db2:3306", "--for", "2h").expectDone("maintenance of db2:3306: paused for 2h");
-        assertThat(server.requests)
-                .containsExactly(
-                        "GET /v1/clusters?server=db2%3A3306",
-                        "PUT /v1/clusters/orders/pause {\"server\":\"db2:3306\",\"for\":\"2h\"}");
-    }
-
-    @Test
-    void when_a_pause_ends_then_the_command_says_of_what() {
+    void when_a_cluster_is_added_then_the_written_keys_are_printed() {
         server.respond(200, WRITTEN);
-        Run.at(server, "pause", "--end").expectDone("automatic failover: the pause has ended");
-        assertThat(server.requests).containsExactly("PUT /v1/pause {\"for\":\"0s\"}");
-    }
-
-    @Test
-    void when_a_master_is_set_then_the_written_keys_are_printed() {
-        server.respond(200, WRITTEN);
-        Run.at(server, "cluster", "set", "a ß", "db1:1").expectDone(WRITTEN_LINES);
+        Run.at(server, "cluster", "add", "a ß", "db1:1").expectDone(WRITTEN_LINES);
         assertThat(server.requests).containsExactly("PUT /v1/clusters/a%20%C3%9F {\"master\":\"db1:1\"}");
     }
 
@@ -106,7 +57,7 @@ class ClientCommandsTest {
                         "(this node)  consul    7      holds newer revisions than ours",
                         "(this node)  zk        -      cannot be read: away",
                         "epoch raised from 3 to 8");
-        assertThat(server.requests).containsExactly(LOOK, "PUT /v1/epoch {\"atLeast\":8}");
+        assertThat(server.requests).containsExactly(READ_EPOCHS, "PUT /v1/epoch {\"atLeast\":8}");
     }
 
     @Test
@@ -120,7 +71,7 @@ class ClientCommandsTest {
                         "NODE  STORE   EPOCH  NOTE",
                         "dc2   consul  1      holds newer revisions than ours",
                         "epoch raised from 1 to 2");
-        assertThat(server.requests).containsExactly(LOOK, "PUT /v1/epoch {\"atLeast\":2}");
+        assertThat(server.requests).containsExactly(READ_EPOCHS, "PUT /v1/epoch {\"atLeast\":2}");
     }
 
     @Test
@@ -136,31 +87,31 @@ class ClientCommandsTest {
                         "NODE         STORE     EPOCH  NOTE",
                         "(this node)  internal  0",
                         "nothing to adopt; the epoch is 3");
-        assertThat(server.requests).containsExactly(LOOK, LOOK);
+        assertThat(server.requests).containsExactly(READ_EPOCHS, READ_EPOCHS);
     }
 
     @Test
     void when_a_write_changes_nothing_then_the_old_revision_is_printed() {
         server.respond(200, "{\"revision\":7,\"changed\":false,\"entries\":[]}");
-        Run.at(server, "cluster", "set", "a", "db1:1").expectDone("unchanged since revision 7");
+        Run.at(server, "cluster", "add", "a", "db1:1").expectDone("unchanged since revision 7");
     }
 
     @Test
-    void when_a_cluster_is_forgotten_then_the_output_says_that_the_keys_stay() {
-        Run.at(server, "cluster", "forget", "a").expectDone("forgotten; its keys stay");
+    void when_a_cluster_is_removed_then_the_output_says_that_the_keys_stay() {
+        Run.at(server, "cluster", "remove", "a").expectDone("a removed; its keys stay in the stores");
         assertThat(server.requests).containsExactly("DELETE /v1/clusters/a");
     }
 
     @Test
-    void when_a_failover_is_requested_then_only_the_given_options_are_sent() {
+    void when_a_master_is_published_then_only_the_given_options_are_sent() {
         server.respond(200, WRITTEN);
-        Run.at(server, "failover", "a", "db1:1").expectDone(WRITTEN_LINES);
-        Run.at(server, "failover", "a", "db1:1", "--expected", "db0:1", "--reason", "it's dead", "--register")
+        Run.at(server, "publish", "a", "db1:1").expectDone(WRITTEN_LINES);
+        Run.at(server, "publish", "a", "db1:1", "--expected", "db0:1", "--reason", "it's dead", "--register")
                 .expectDone(WRITTEN_LINES);
         assertThat(server.requests)
                 .containsExactly(
-                        "POST /v1/clusters/a/failover {\"master\":\"db1:1\"}",
-                        "POST /v1/clusters/a/failover"
+                        "PUT /v1/clusters/a/master {\"master\":\"db1:1\"}",
+                        "PUT /v1/clusters/a/master"
                                 + " {\"master\":\"db1:1\",\"register\":true,\"expected\":\"db0:1\",\"reason\":\"it's dead\"}");
     }
 
@@ -252,7 +203,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void when_monitoring_gets_no_answer_then_the_status_is_unknown() {
+    void when_monitoring_gets_no_response_then_the_status_is_unknown() {
         server.respond(403, "{\"detail\":\"no role\"}");
         Run run = Run.at(server, "status", "--check");
         assertThat(run.exitCode()).isEqualTo(3);
@@ -270,16 +221,16 @@ class ClientCommandsTest {
     }
 
     @Test
-    void when_failovers_are_listed_then_those_of_one_cluster_can_be_chosen() {
+    void when_history_is_listed_then_it_can_be_filtered_by_cluster() {
         server.respond(
                 200,
-                "[{\"cluster\":\"a\",\"from\":\"db1:1\",\"to\":\"db2:1\",\"by\":\"hook, token\",\"reason\":\"dead\",\"time\":\"T1\"},"
+                "[{\"cluster\":\"a\",\"kind\":\"published\",\"from\":\"db1:1\",\"to\":\"db2:1\",\"by\":\"hook, token\",\"reason\":\"dead\",\"time\":\"T1\"},"
                         + "{\"cluster\":\"b\",\"from\":\"db3:1\",\"to\":\"db4:1\",\"by\":\"\",\"reason\":\"\",\"time\":\"T0\"}]");
-        Run.at(server, "failovers", "a")
+        Run.at(server, "history", "a")
                 .expectDone(
-                        "TIME  CLUSTER  OLD MASTER  NEW MASTER  BY           REASON",
-                        "T1    a        db1:1       db2:1       hook, token  dead");
-        assertThat(Run.at(server, "failovers", "--limit", "1").out())
+                        "TIME  CLUSTER  KIND       OLD MASTER  NEW MASTER  BY           REASON",
+                        "T1    a        published  db1:1       db2:1       hook, token  dead");
+        assertThat(Run.at(server, "history", "--limit", "1").out())
                 .contains("db2:1")
                 .doesNotContain("db4:1");
     }
@@ -304,70 +255,6 @@ class ClientCommandsTest {
     }
 
     @Test
-    void when_servers_are_watched_then_alias_and_servers_are_apart() {
-        server.respond(200, WRITTEN);
-        Run.at(server, "cluster", "watch", "a", "db1:1", "db2:1", "--kind", "postgresql")
-                .expectDone("watching db1:1, db2:1; see heliograph cluster show a");
-        assertThat(server.requests)
-                .containsExactly(
-                        "GET /v1/clusters/a",
-                        "PUT /v1/clusters/a/watch {\"kind\":\"postgresql\",\"servers\":[\"db1:1\",\"db2:1\"]}");
-    }
-
-    @Test
-    void when_a_watched_server_is_left_out_then_the_command_says_so() {
-        server.respond(200, "{\"watched\":[\"[2001:db8::1]:1\",\"db2:1\",\"db3:1\"]}");
-        assertThat(Run.at(server, "cluster", "watch", "a", "db2:1", "2001:db8::1:1")
-                        .err())
-                .contains("no longer watched: db3:1\n");
-    }
-
-    @Test
-    void when_a_found_server_does_not_respond_then_a_warning_comes_before_the_question() {
-        server.respond(
-                200,
-                """
-                {"master":"db1:1","kind":"mysql","watched":["db1:1","db2:1"],
-                 "warnings":["db1:1 has 3 replicas, but only 2 were found"],"notAsked":["db8:1"],"servers":[
-                  {"server":"db1:1","state":"seen","writable":true,"source":null,"note":""},
-                  {"server":"db2:1","state":"gone","writable":false,"source":null,"note":"no response in time"},
-                  {"server":"db9:1","state":"gone","writable":false,"source":null,"note":"unknown host db9"}]}""");
-        InputStream terminal = System.in;
-        System.setIn(new ByteArrayInputStream("y\n\n".getBytes(StandardCharsets.UTF_8)));
-        try {
-            Run run = Run.at(server, "cluster", "watch", "a", "--from", "db9:1");
-            assertThat(run.out())
-                    .containsSubsequence(
-                            "These may belong to it: db8:1. Log in there to find out? [y/N]",
-                            "db2:1 did not respond; it stays watched",
-                            "db9:1 did not respond; check its name",
-                            "Watch these 3 servers of a?");
-            assertThat(run.err()).contains("warning: db1:1 has 3 replicas, but only 2 were found");
-            assertThat(server.requests)
-                    .contains(
-                            "POST /v1/discover {\"kind\":\"mysql\",\"servers\":[\"db1:1\",\"db9:1\"],"
-                                    + "\"alias\":\"a\",\"watched\":[\"db1:1\",\"db2:1\"],\"allowed\":[]}",
-                            "POST /v1/discover {\"kind\":\"mysql\",\"servers\":[\"db1:1\",\"db9:1\"],"
-                                    + "\"alias\":\"a\",\"watched\":[\"db1:1\",\"db2:1\"],\"allowed\":[\"db8:1\"]}");
-            assertThat(run.exitCode()).isEqualTo(ExitCodes.REFUSED);
-        } finally {
-            System.setIn(terminal);
-        }
-    }
-
-    @Test
-    void when_a_watched_cluster_is_shown_then_the_servers_that_can_replace_the_master_are_named() {
-        server.respond(
-                200,
-                """
-                {"master":"db1:1","message":"the master is published","servers":[
-                  {"server":"db1:1","eligible":false,"observations":{}},
-                  {"server":"db2:1","eligible":true,"observations":{}},
-                  {"server":"db3:1","eligible":true,"observations":{}}]}""");
-        assertThat(Run.at(server, "cluster", "show", "a").out()).contains("can replace the master: db2:1, db3:1\n");
-    }
-
-    @Test
     void when_a_node_has_no_quorum_then_its_reads_come_with_a_note() {
         String age = "\"quorum\":false,\"asOf\":\"2026-01-02T03:04:05Z\"}";
         server.respond(200, "[{\"alias\":\"a\",\"master\":\"db1:1\",\"revision\":7," + age + "]");
@@ -385,16 +272,15 @@ class ClientCommandsTest {
         server.respond(200, WRITTEN);
         String[][] commands = {
             {"cluster", "list"},
-            {"cluster", "set", "a", "b"},
-            {"cluster", "forget", "a"},
-            {"failover", "a", "b"},
+            {"cluster", "add", "a", "b"},
+            {"cluster", "remove", "a"},
+            {"publish", "a", "b"},
             {"submit"},
             {"kv", "get", "a"},
             {"kv", "put", "a", "b"},
             {"kv", "list"},
             {"snapshot", "take"},
-            {"leader", "transfer", "a"},
-            {"-c", "submit-masters-to-kv-stores"}
+            {"leader", "transfer", "a"}
         };
         for (String[] command : commands) {
             String[] all = java.util.Arrays.copyOf(command, command.length + 2);
@@ -430,19 +316,6 @@ class ClientCommandsTest {
         server.respond(200, nodes.replace('\'', '"'));
         assertThat(Run.at(server, "status").out().lines())
                 .contains("upgrade not complete: dc2 has version 0.1.0, dc3 does not respond; format level 1 of 2");
-    }
-
-    @Test
-    void when_masters_are_submitted_with_c_then_keys_and_values_are_printed() {
-        server.respond(
-                200,
-                "{\"Code\":\"OK\",\"Message\":\"Submitted 2 masters\",\"Details\":["
-                        + "{\"Key\":\"mysql/master/a\",\"Value\":\"db1:1\"},{\"Key\":\"mysql/master/a/ipv6\",\"Value\":\"\"}]}");
-        Run.at(server, "-c", "submit-masters-to-kv-stores", "-alias", "a/b")
-                .expectDone("mysql/master/a:db1:1", "mysql/master/a/ipv6:");
-        Run.at(server, "-c", "submit-masters-to-kv-stores").expectDone("mysql/master/a:db1:1", "mysql/master/a/ipv6:");
-        assertThat(server.requests)
-                .containsExactly("GET /api/submit-masters-to-kv-stores/a%2Fb", "GET /api/submit-masters-to-kv-stores");
     }
 
     @Test

@@ -18,7 +18,7 @@ class CommandRegistryTest {
         assertThat(among("-e http://x cluster list")).containsExactly("cluster");
         assertThat(among("-c clusters")).isEmpty();
         assertThat(among("--version")).isEmpty();
-        assertThat(among("failover status db1:1")).containsExactly("status", "failover");
+        assertThat(among("publish status db1:1")).containsExactly("publish", "status");
     }
 
     @Test

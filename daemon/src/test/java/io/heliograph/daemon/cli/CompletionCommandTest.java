@@ -13,9 +13,8 @@ class CompletionCommandTest {
     @Test
     void when_bash_completes_then_it_suggests_commands_and_options() throws Exception {
         assertThat(completed("cl")).containsExactly("cluster");
-        assertThat(completed("cluster", ""))
-                .containsExactlyInAnyOrder("list", "set", "forget", "watch", "unwatch", "show", "switch");
-        assertThat(completed("failover", "--exp")).containsExactly("--expected");
+        assertThat(completed("cluster", "")).containsExactlyInAnyOrder("add", "configure", "list", "show", "remove");
+        assertThat(completed("publish", "--exp")).containsExactly("--expected");
         assertThat(completed("status", "--output", "")).containsExactly("text", "json");
         assertThat(Run.of("completion", "zsh").out())
                 .isEqualTo(Run.of("completion", "bash").out())

@@ -32,7 +32,7 @@ class EarlierBuildTest {
     void writeFiles() throws IOException {
         String text =
                 """
-                cluster: orders
+                group: orders
                 node: { id: dc1, data-dir: data }
                 raft:
                   listen: "127.0.0.1:%1$d"
@@ -58,7 +58,7 @@ class EarlierBuildTest {
     }
 
     private Run restore(String source) {
-        return Run.of("snapshot", "restore", "-f", configuration, source, "--give-up-the-old-group-of", "orders");
+        return Run.of("snapshot", "restore", "-f", configuration, source, "--abandon-group", "orders");
     }
 
     @ParameterizedTest
@@ -80,7 +80,7 @@ class EarlierBuildTest {
 
     @Test
     void when_a_snapshot_is_from_an_earlier_build_then_it_is_neither_inspected_nor_restored() {
-        Run.of("snapshot", "inspect", snapshot, "--cluster", "orders").expectFailure(1, "development build");
+        Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "development build");
         restore("--file=" + snapshot).expectFailure(1, "development build");
 
         assertThat(directory.resolve("data/raft")).doesNotExist();

@@ -71,11 +71,11 @@ class ImportConfigTest {
 
     @Test
     void when_all_settings_are_present_then_the_converted_configuration_is_equivalent() throws Exception {
-        Run run = run(EVERYTHING, "--to", written().toString(), "--cluster", "shop");
+        Run run = run(EVERYTHING, "--to", written().toString(), "--group", "shop");
         assertThat(run.err()).isEmpty();
         assertThat(run.exitCode()).isZero();
         Configuration read = ConfigurationLoader.load(written(), Map.of("HELIOGRAPH_RAFT_TLS", "none"));
-        assertThat(read.cluster()).isEqualTo("shop");
+        assertThat(read.group()).isEqualTo("shop");
         assertThat(read.node().id()).isEqualTo("dc2");
         assertThat(read.node().dataDir()).isEqualTo(Path.of("/var/lib/heliograph"));
         assertThat(read.raft().listen()).isEqualTo("10.0.2.5:10008");
@@ -128,7 +128,7 @@ class ImportConfigTest {
         Run run = run(EVERYTHING);
         assertThat(run.exitCode()).isZero();
         assertThat(run.out())
-                .contains("cluster: masters")
+                .contains("group: masters")
                 .contains("datacenters: all")
                 .doesNotContain("acl-secret");
         assertThat(run.err().lines())
@@ -194,7 +194,7 @@ class ImportConfigTest {
                 "{\"AuthenticationMethod\": \"basic\"}; create tokens with 'heliograph token create'",
                 "{\"AuthenticationMethod\": \"proxy\"}; has no counterpart",
                 "{\"AuthenticationMethod\": \"basic\", \"HTTPAuthUser\": \"a b\", \"HTTPAuthPassword\": \"x\"}; a b",
-                "{\"AuthenticationMethod\": \"x\\ncluster: y\\u2028\"}; x?cluster: y?",
+                "{\"AuthenticationMethod\": \"x\\ngroup: y\\u2028\"}; x?group: y?",
             })
     void when_orchestrator_required_authentication_then_heliograph_does_too(String json, String note) throws Exception {
         Run run = run(json, "--to", written().toString());
@@ -268,7 +268,7 @@ class ImportConfigTest {
                         .formatted(directory);
         Run run = run(json, "--to", written().toString());
         assertThat(run.out())
-                .contains("RemoveForgottenClustersFromKV: use 'heliograph cluster forget --delete-keys'")
+                .contains("RemoveForgottenClustersFromKV: use 'heliograph cluster remove --delete-keys'")
                 .doesNotContain("ConsulTLS");
         ConsulStore store = (ConsulStore)
                 ConfigurationLoader.load(written(), Map.of()).stores().get(0);
@@ -280,8 +280,8 @@ class ImportConfigTest {
     }
 
     @Test
-    void when_the_cluster_name_is_invalid_then_nothing_is_written() throws Exception {
-        run("{}", "--to", written().toString(), "--cluster", "my shop").expectFailure(ExitCodes.USAGE, "my shop");
+    void when_the_group_name_is_invalid_then_nothing_is_written() throws Exception {
+        run("{}", "--to", written().toString(), "--group", "my shop").expectFailure(ExitCodes.USAGE, "my shop");
         assertThat(written()).doesNotExist();
     }
 

@@ -33,8 +33,8 @@ class InitCommandTest {
     }
 
     private Run init(String... nodes) {
-        List<String> all = new ArrayList<>(List.of(
-                "init", "--cluster", "orders", "--directory", directory().toString()));
+        List<String> all = new ArrayList<>(
+                List.of("init", "--group", "orders", "--directory", directory().toString()));
         all.addAll(List.of(nodes));
         return Run.of(all.toArray(String[]::new));
     }
@@ -53,11 +53,11 @@ class InitCommandTest {
     }
 
     @Test
-    void when_everybody_can_write_to_the_directory_then_nothing_is_created() throws Exception {
+    void when_the_directory_is_world_writable_then_nothing_is_created() throws Exception {
         Files.createDirectory(directory());
         Files.setPosixFilePermissions(directory(), PosixFilePermissions.fromString("rwxrwxrwx"));
 
-        init("dc1=10.0.1.5").expectFailure(ExitCodes.USAGE, "everybody can write there");
+        init("dc1=10.0.1.5").expectFailure(ExitCodes.USAGE, "is world-writable");
     }
 
     /** Loading checks the certificate, its host, and the token of each node. */
@@ -98,7 +98,7 @@ class InitCommandTest {
         init("dc1=10.0.1.5");
         Path inside = directory().resolve("orders");
 
-        Run.of("init", "--cluster", "orders", "--directory", inside.toString(), "dc1=10.0.1.5", "dc2=10.0.2.5")
+        Run.of("init", "--group", "orders", "--directory", inside.toString(), "dc1=10.0.1.5", "dc2=10.0.2.5")
                 .expectFailure(ExitCodes.USAGE, "run this command in the directory that contains it");
 
         assertThat(inside).doesNotExist();
@@ -163,11 +163,11 @@ class InitCommandTest {
 
         init("dc3=10.0.3.5").expectFailure(ExitCodes.USAGE, "also name the existing nodes: dc1, dc2");
         Files.delete(directory().resolve("ca.p12"));
-        init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5").expectFailure(ExitCodes.REFUSED, "ca.p12", "put it back");
+        init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5").expectFailure(ExitCodes.REFUSED, "ca.p12", "restore it");
 
         Files.delete(directory().resolve("tokens.yaml"));
         init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5")
-                .expectFailure(ExitCodes.REFUSED, "tokens.yaml", "put it back");
+                .expectFailure(ExitCodes.REFUSED, "tokens.yaml", "restore it");
 
         assertThat(directory().resolve("dc3")).doesNotExist();
         assertThat(directory().resolve("ca.p12")).doesNotExist();

@@ -15,7 +15,6 @@ class OrchestratorCommandsTest {
     private static final String CLUSTER = "{\"ClusterName\":\"db1:3306\",\"ClusterAlias\":\"orders\"}";
     private static final String MASTER =
             "{\"Key\":{\"Hostname\":\"db2\",\"Port\":3306},\"ClusterName\":\"db1:3306\",\"ReadOnly\":false}";
-    private static final String OK = "{\"Code\":\"OK\",\"Message\":\"done so\",\"Details\":\"dc2\"}";
 
     private FakeServer server;
 
@@ -49,19 +48,33 @@ class OrchestratorCommandsTest {
     }
 
     @Test
-    void when_a_command_writes_then_it_prints_the_same_as_orchestrator_client() {
-        expect("forget-cluster/orders", OK, "-c forget-cluster -alias orders");
-        expect(
-                "set-cluster-alias/db1%3A1?alias=new%20one".replace("%20one", ""),
-                OK,
-                "-c set-cluster-alias -i db1:1 -alias new",
-                "done so");
-        expect("raft-yield-hint/dc2", OK, "-c raft-elect-leader -hostname dc2", "dc2");
-        expect(
-                "submit-masters-to-kv-stores",
-                "{\"Code\":\"OK\",\"Details\":[{\"Key\":\"k\",\"Value\":\"v\"}]}",
-                "-c submit-masters-to-kv-stores",
-                "k:v");
+    void when_a_command_writes_then_it_uses_v1_and_prints_the_same_as_orchestrator_client() {
+        server.respond(200, "{\"entries\":[{\"key\":\"k\",\"value\":\"v\"}]}")
+                .respondAt("/api/cluster-info/db1:3306", CLUSTER)
+                .respondAt(
+                        "/v1/members",
+                        """
+                        [{"id":"dc1","raft":"b1:1","voting":false},{"id":"dc2","raft":"b2:1","voting":true}]""");
+
+        Run.at(server, "-c", "forget-cluster", "-i", "db1:3306").expectDone();
+        Run.at(server, "-c", "set-cluster-alias", "-i", "db1:3306", "-alias", "new")
+                .expectDone("Cluster db1:3306 now has alias 'new'");
+        Run.at(server, "-c", "raft-elect-leader", "-hostname", "b").expectDone("b");
+        Run.at(server, "-c", "submit-masters-to-kv-stores", "-i", "db1:3306").expectDone("k:v");
+        assertThat(Run.at(server, "-c", "submit-masters-to-kv-stores", "-o", "json")
+                        .out())
+                .isEqualToIgnoringWhitespace(
+                        """
+                        {"Code":"OK","Message":"Submitted 1 masters","Details":[{"Key":"k","Value":"v"}]}""");
+
+        assertThat(server.requests)
+                .filteredOn(request -> !request.startsWith("GET "))
+                .containsExactly(
+                        "DELETE /v1/clusters/orders",
+                        "POST /v1/clusters/orders/rename {\"alias\":\"new\"}",
+                        "POST /v1/leader {\"to\":\"dc2\"}",
+                        "POST /v1/clusters/orders/submit",
+                        "POST /v1/submit");
     }
 
     @Test
@@ -130,12 +143,15 @@ class OrchestratorCommandsTest {
             String list = "http://127.0.0.1:" + hanging.getLocalPort() + " " + server.url();
             server.respond(200, "[]").respondAt("/api/leader-check", "\"OK\"");
             Run.of("-c", "clusters", "-U", list).expectDone();
-            server.respond(200, OK);
+            server.respond(200, CLUSTER);
             Run.of("-c", "forget-cluster", "-alias", "orders", "-U", list).expectDone();
             assertThat(server.requests)
                     .containsExactly(
-                            "GET /api/leader-check", "GET /api/clusters-info",
-                            "GET /api/leader-check", "GET /api/forget-cluster/orders");
+                            "GET /api/leader-check",
+                            "GET /api/clusters-info",
+                            "GET /api/leader-check",
+                            "GET /api/cluster-info/orders",
+                            "DELETE /v1/clusters/orders");
         }
     }
 
@@ -143,12 +159,12 @@ class OrchestratorCommandsTest {
     void when_there_is_no_leader_then_all_endpoints_are_tried() throws Exception {
         try (FakeServer other = new FakeServer()) {
             String list = server.url() + " " + other.url();
-            String refusal = "{\"Code\":\"ERROR\",\"Message\":\"not leader\",\"Details\":null}";
-            server.respond(500, refusal);
-            other.respond(500, refusal);
+            String refusal = "{\"detail\":\"no quorum\",\"outcome\":\"refused\"}";
+            server.respond(503, refusal);
+            other.respond(503, refusal);
             Run.of("-c", "submit-masters-to-kv-stores", "-U", list).expectFailure(3, "not leader");
-            assertThat(server.requests).last().isEqualTo("GET /api/submit-masters-to-kv-stores");
-            assertThat(other.requests).last().isEqualTo("GET /api/submit-masters-to-kv-stores");
+            assertThat(server.requests).last().isEqualTo("POST /v1/submit");
+            assertThat(other.requests).last().isEqualTo("POST /v1/submit");
         }
     }
 

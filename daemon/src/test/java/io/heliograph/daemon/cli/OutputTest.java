@@ -17,7 +17,7 @@ class OutputTest {
 
     private static final String EVIL = "\\u001b[31mred\\u009b2J\\nline\\u202e\\u0007";
     private static final String SHOWN = "?[31mred?2J?line??";
-    private static final CliEnvironment TERMINAL = new CliEnvironment(Map.of(), true, true);
+    private static final CliEnvironment TERMINAL = new CliEnvironment(Map.of(), true, true, false);
 
     private FakeServer server;
 
@@ -34,7 +34,8 @@ class OutputTest {
     private Run atTerminal(CliEnvironment terminal, String... arguments) {
         Map<String, String> variables = new HashMap<>(terminal.variables());
         variables.put("HELIOGRAPH_ENDPOINTS", server.url());
-        return Run.in(new CliEnvironment(variables, terminal.outIsTerminal(), terminal.errIsTerminal()), arguments);
+        return Run.in(
+                new CliEnvironment(variables, terminal.outIsTerminal(), terminal.errIsTerminal(), false), arguments);
     }
 
     @Test
@@ -55,7 +56,7 @@ class OutputTest {
                 .startsWith("heliograph: ?[31mred?2J")
                 .doesNotContain("\u001b");
         Run.of("\u001b[2Jx", "-e", server.url()).expectFailure(2, "?[2Jx");
-        server.respond(200, "{\"Details\":[{\"Key\":\"" + EVIL + "\",\"Value\":\"v\"}]}");
+        server.respond(200, "{\"entries\":[{\"key\":\"" + EVIL + "\",\"value\":\"v\"}]}");
         Run.at(server, "-c", "submit-masters-to-kv-stores").expectDone(SHOWN + ":v");
     }
 
@@ -82,11 +83,11 @@ class OutputTest {
                 .contains("\nnot yet ")
                 .endsWith("\u001b[33mnot yet\u001b[0m\n");
         for (Map<String, String> plain : java.util.List.of(Map.of("NO_COLOR", "1"), Map.of("TERM", "dumb"))) {
-            assertThat(atTerminal(new CliEnvironment(plain, true, true), "member", "list")
+            assertThat(atTerminal(new CliEnvironment(plain, true, true, false), "member", "list")
                             .out())
                     .doesNotContain("\u001b");
         }
-        assertThat(atTerminal(new CliEnvironment(Map.of(), false, true), "member", "list")
+        assertThat(atTerminal(new CliEnvironment(Map.of(), false, true, false), "member", "list")
                         .out())
                 .doesNotContain("\u001b");
         server.respond(409, "{\"detail\":\"no\"}");
@@ -98,7 +99,7 @@ class OutputTest {
     @Test
     void when_the_output_is_json_then_an_error_is_one_object_on_stderr() {
         server.respond(409, "{\"title\":\"Conflict\",\"status\":409,\"detail\":\"it is\\n db2\",\"actual\":\"db2:1\"}");
-        Run run = Run.at(server, "failover", "a", "db1:1", "-o", "json");
+        Run run = Run.at(server, "publish", "a", "db1:1", "-o", "json");
         assertThat(run.out()).isEmpty();
         assertThat(run.err())
                 .isEqualToIgnoringNewLines("{\"title\":\"Conflict\",\"status\":409,\"detail\":\"it is\\n db2\","
@@ -113,9 +114,9 @@ class OutputTest {
 
     @Test
     void when_the_usage_is_wrong_then_the_message_says_how_to_correct_it() {
-        assertThat(Run.of("set", "orders", "db1:1").err()).contains("did you mean 'heliograph cluster set'?");
+        assertThat(Run.of("add", "orders", "db1:1").err()).contains("did you mean 'heliograph cluster add'?");
         assertThat(Run.of("nosuch", "orders").err()).contains("'nosuch'").doesNotContain("did you mean");
-        assertThat(Run.of("failover", "a", "db1:1", "--generation", "x").err()).contains("'x' is not a whole number");
+        assertThat(Run.of("publish", "a", "db1:1", "--generation", "x").err()).contains("'x' is not a whole number");
     }
 
     @Test
@@ -123,7 +124,7 @@ class OutputTest {
         Path file = Files.writeString(
                 directory.resolve("h.yaml"),
                 """
-                cluster: orders
+                group: orders
                 node: {id: dc1, data-dir: d}
                 raft:
                   listen: "127.0.0.1:1"
@@ -132,15 +133,15 @@ class OutputTest {
                 """);
         assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json").out())
                 .isEqualToIgnoringWhitespace("{\"file\":\"" + file
-                        + "\",\"node\":\"dc1\",\"cluster\":\"orders\",\"members\":1,\"stores\":0,\"warnings\":[]}");
-        Files.writeString(file, "cluster: orders\n");
+                        + "\",\"node\":\"dc1\",\"group\":\"orders\",\"members\":1,\"stores\":0,\"warnings\":[]}");
+        Files.writeString(file, "group: orders\n");
         assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json")
                         .err()
                         .lines())
                 .singleElement()
                 .asString()
                 .contains("\"problems\":[\"" + file, "\"exitCode\":2");
-        assertThat(Run.of("snapshot", "inspect", "--cluster", "x", "nosuch", "-o", "json")
+        assertThat(Run.of("snapshot", "inspect", "--group", "x", "nosuch", "-o", "json")
                         .err())
                 .startsWith("{\"detail\":\"nosuch: ");
     }

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.Console;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +25,7 @@ public record Run(int exitCode, String out, String err) {
 
     /** Runs a command without a terminal and environment variables. */
     public static Run of(String... arguments) {
-        return in(new CliEnvironment(Map.of(), false, false), arguments);
+        return in(new CliEnvironment(Map.of(), false, false, false), arguments);
     }
 
     static Run in(CliEnvironment environment, String... arguments) {
@@ -33,9 +36,20 @@ public record Run(int exitCode, String out, String err) {
         return new Run(code, out.toString(), err.toString());
     }
 
+    /** Runs a command that reads {@code input} from standard input, which is a terminal or a pipe. */
+    static Run typing(String input, boolean isTerminal, String... arguments) {
+        InputStream original = System.in;
+        System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
+        try {
+            return in(new CliEnvironment(Map.of(), isTerminal, false, isTerminal), arguments);
+        } finally {
+            System.setIn(original);
+        }
+    }
+
     /** The same with environment variables. */
     static Run with(Map<String, String> environment, String... arguments) {
-        return in(new CliEnvironment(environment, false, false), arguments);
+        return in(new CliEnvironment(environment, false, false, false), arguments);
     }
 
     /** The same with the endpoint of a server. */

@@ -46,13 +46,13 @@ class SeveralNodesTest {
         run("leader").expectDone("dc2 http://h:3000");
         first.respond(503, NO_QUORUM);
         second.respond(200, "{\"revision\":7,\"changed\":true}");
-        run("failover", "a", "db1:1").expectDone("committed at revision 7");
+        run("publish", "a", "db1:1").expectDone("committed at revision 7");
         first.respond(503, "{\"title\":\"Catching up\",\"detail\":\"not caught up\"}");
         second.respond(200, "[]");
-        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION");
+        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE  CONDITION");
         first.respond(500, "{\"Code\":\"ERROR\",\"Message\":\"not leader\",\"Details\":null}");
-        second.respond(200, "{\"Code\":\"OK\",\"Details\":[{\"Key\":\"a\",\"Value\":\"b\"}]}");
-        run("-c", "submit-masters-to-kv-stores").expectDone("a:b");
+        second.respond(200, "\"snapshot created\"");
+        run("-c", "api", "-path", "raft-snapshot").expectDone("\"snapshot created\"");
     }
 
     @Test
@@ -105,11 +105,14 @@ class SeveralNodesTest {
 
     @Test
     void when_the_outcome_of_a_write_is_unknown_then_it_is_never_retried() throws Exception {
-        first.respond(0, "").respondAt("/api/leader-check", "\"OK\"");
+        first.respond(0, "")
+                .respondAt("/api/leader-check", "\"OK\"")
+                .respondAt("/api/cluster-info/a", "{\"ClusterAlias\":\"a\"}")
+                .respondAt("/v1/members", "[{\"id\":\"dc2\",\"voting\":true}]");
         for (String command : new String[] {
             "submit",
             "kv put a b",
-            "cluster forget a",
+            "cluster remove a",
             "-c submit-masters-to-kv-stores",
             "-c forget-cluster -alias a",
             "-c raft-elect-leader -hostname dc2",
@@ -120,7 +123,7 @@ class SeveralNodesTest {
             run(command.split(" ")).expectFailure(4, "broke", "may or may not have happened");
             assertThat(first.requests)
                     .as(command)
-                    .filteredOn(request -> !request.equals("GET /api/leader-check"))
+                    .filteredOn(request -> !request.matches("GET /(api/leader-check|api/cluster-info/a|v1/members)"))
                     .hasSize(1);
         }
         assertThat(second.requests).isEmpty();
@@ -131,7 +134,7 @@ class SeveralNodesTest {
         second.respond(200, "{\"revision\":7,\"changed\":true}");
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String url = "http://127.0.0.1:" + silent.getLocalPort();
-            Run.atUrl(url + "," + second.url(), "failover", "a", "db1:1").expectDone("committed at revision 7");
+            Run.atUrl(url + "," + second.url(), "publish", "a", "db1:1").expectDone("committed at revision 7");
             Run.atUrl(url, "submit", "--timeout", "300ms").expectFailure(4, "did not respond within 300 ms");
             Run.atUrl(url + "," + url, "submit", "--timeout", "300ms").expectFailure(3, "does not respond");
         }
@@ -140,7 +143,7 @@ class SeveralNodesTest {
 
     /** Its machine is busy: the first connection takes longer than the liveness check. */
     @Test
-    void when_only_a_slow_node_lives_then_it_gets_the_request_after_all() throws Exception {
+    void when_only_a_slow_node_is_up_then_it_gets_the_request_despite_the_liveness_timeout() throws Exception {
         try (ServerSocket slow = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             Thread late = new Thread(() -> {
                 try {
@@ -158,7 +161,7 @@ class SeveralNodesTest {
             });
             late.start();
             Run.atUrl("http://127.0.0.1:1,http://127.0.0.1:" + slow.getLocalPort(), "cluster", "list")
-                    .expectDone("ALIAS  MASTER  REVISION");
+                    .expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE  CONDITION");
         }
     }
 
@@ -166,7 +169,7 @@ class SeveralNodesTest {
     void when_a_read_gets_no_response_then_the_next_node_is_tried() {
         first.respond(0, "");
         second.respond(200, "[]");
-        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION");
+        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE  CONDITION");
         second.respond(200, "\"10.0.0.1:10008\"");
         run("-c", "api", "--path", "raft-leader").expectDone("\"10.0.0.1:10008\"");
         assertThat(first.requests).hasSize(2);

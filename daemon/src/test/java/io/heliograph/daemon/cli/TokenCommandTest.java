@@ -56,10 +56,10 @@ class TokenCommandTest {
         assertThat(token("list").out()).containsPattern("hook +write +orders eu-\\* +never +tokens file");
         for (String wrong : List.of("", "*", "eu-*-orders")) {
             token("create", "other", "--role", "write", "--cluster", wrong)
-                    .expectFailure(ExitCodes.USAGE, "--cluster should have an alias");
+                    .expectFailure(ExitCodes.USAGE, "--cluster should be an alias");
         }
         Files.writeString(file(), Files.readString(file()).replace("\"orders\", \"eu-*\"", ""));
-        token("list").expectFailure(ExitCodes.USAGE, "clusters: should have an alias");
+        token("list").expectFailure(ExitCodes.USAGE, "clusters: should be an alias");
     }
 
     @Test

@@ -28,7 +28,7 @@ class WaitingCommandsTest {
     @Test
     void when_the_write_is_delivered_then_every_store_is_listed() {
         server.respond(200, WRITTEN.replace("DC1", "true"));
-        Run.at(server, "failover", "a", "db1:1", "--wait", "local", "--timeout", "750ms")
+        Run.at(server, "publish", "a", "db1:1", "--wait", "local", "--timeout", "750ms")
                 .expectDone(
                         "committed at revision 7",
                         "  m/a = db1:1",
@@ -38,7 +38,7 @@ class WaitingCommandsTest {
                         "dc2             not checked",
                         "dc3             no response");
         assertThat(server.requests)
-                .containsExactly("POST /v1/clusters/a/failover?wait=local&timeout=750ms {\"master\":\"db1:1\"}");
+                .containsExactly("PUT /v1/clusters/a/master?wait=local&timeout=750ms {\"master\":\"db1:1\"}");
     }
 
     @Test
@@ -59,8 +59,8 @@ class WaitingCommandsTest {
     @Test
     void when_a_command_writes_then_it_supports_wait() {
         server.respond(200, WRITTEN.replace("DC1", "true"));
-        Run.at(server, "cluster", "set", "a", "db1:1", "--wait", "quorum", "--timeout", "7");
-        Run.at(server, "cluster", "forget", "a", "--wait", "quorum", "--timeout", "7");
+        Run.at(server, "cluster", "add", "a", "db1:1", "--wait", "quorum", "--timeout", "7");
+        Run.at(server, "cluster", "remove", "a", "--wait", "quorum", "--timeout", "7");
         Run.at(server, "kv", "put", "a", "1", "--wait", "quorum", "--timeout", "7");
         Run.at(server, "submit", "a", "--wait", "quorum", "--timeout", "1m");
         Run.at(server, "submit", "--wait", "committed", "--timeout", "7");

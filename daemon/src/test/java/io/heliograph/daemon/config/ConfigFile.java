@@ -15,7 +15,7 @@ final class ConfigFile {
     /** A minimal configuration. Tests append to it and rely on its line numbers. */
     static final String MINIMAL =
             """
-            cluster: orders
+            group: orders
             node: { id: dc1, data-dir: data }
             raft:
               listen: 127.0.0.1:10008

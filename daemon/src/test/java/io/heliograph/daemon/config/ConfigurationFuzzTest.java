@@ -27,7 +27,7 @@ class ConfigurationFuzzTest {
 
     private static final byte[] GOOD = (FIRST_LINE
                     + """
-                    cluster: orders
+                    group: orders
                     node: { id: dc1, data-dir: data }
                     raft:
                       listen: 127.0.0.1:10008

@@ -33,7 +33,7 @@ class ConfigurationLoaderTest {
 
     private static final String EVERYTHING =
             """
-            cluster: orders
+            group: orders
             node: { id: dc1, data-dir: /var/lib/heliograph }
             raft:
               listen: 127.0.1.5:10008
@@ -73,7 +73,7 @@ class ConfigurationLoaderTest {
     @Test
     void when_every_key_is_set_then_each_has_an_effect() throws Exception {
         Configuration read = config.load(EVERYTHING);
-        assertThat(read.cluster()).isEqualTo("orders");
+        assertThat(read.group()).isEqualTo("orders");
         assertThat(read.node()).isEqualTo(new Node("dc1", Path.of("/var/lib/heliograph")));
         assertThat(read.raft())
                 .isEqualTo(new Raft(
@@ -150,6 +150,7 @@ class ConfigurationLoaderTest {
                         new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT),
                         List.of(),
                         Configuration.Topology.NONE,
+                        Configuration.Hooks.NONE,
                         Configuration.Notifications.NONE));
     }
 
@@ -199,7 +200,7 @@ class ConfigurationLoaderTest {
         Configuration json = config.load(
                 """
                 {
-                  "cluster": "orders",
+                  "group": "orders",
                   "node": {"id": "dc1", "data-dir": "data"},
                   "raft": {
                     "listen": "127.0.0.1:10008",
@@ -217,7 +218,7 @@ class ConfigurationLoaderTest {
         Configuration read = config.load(
                 EVERYTHING,
                 Map.of(
-                        "HELIOGRAPH_CLUSTER", "other",
+                        "HELIOGRAPH_GROUP", "other",
                         "HELIOGRAPH_NODE_ID", "dc2",
                         "HELIOGRAPH_NODE_DATA_DIR", "here",
                         "HELIOGRAPH_RAFT_ELECTION_TIMEOUT", "2s",
@@ -227,7 +228,7 @@ class ConfigurationLoaderTest {
                         "HELIOGRAPH_STORES_CONSUL_URL", "http://other:1",
                         "HELIOGRAPH_STORES_INVENTORY_PASSWORD_FILE", "consul.token",
                         "PATH", "/bin"));
-        assertThat(read.cluster()).isEqualTo("other");
+        assertThat(read.group()).isEqualTo("other");
         assertThat(read.node()).isEqualTo(new Node("dc2", directory.resolve("here")));
         assertThat(read.raft().electionTimeout()).isEqualTo(Duration.ofSeconds(2));
         assertThat(read.raft().members().get("dc1").raft()).isEqualTo("10.9.9.9:1");
@@ -239,8 +240,8 @@ class ConfigurationLoaderTest {
 
     @Test
     void when_a_variable_is_empty_then_the_value_of_the_file_applies() throws Exception {
-        Configuration read = config.load(ConfigFile.MINIMAL, Map.of("HELIOGRAPH_CLUSTER", ""));
-        assertThat(read.cluster()).isEqualTo("orders");
+        Configuration read = config.load(ConfigFile.MINIMAL, Map.of("HELIOGRAPH_GROUP", ""));
+        assertThat(read.group()).isEqualTo("orders");
     }
 
     @Test

@@ -71,7 +71,7 @@ class ConfigurationProblemsTest {
         assertThat(config.problems(text))
                 .extracting(line -> line.replaceFirst("^h.yaml(:[12])?: ", ""))
                 .containsExactly(
-                        "cluster: is missing",
+                        "group: is missing",
                         "node.id: is missing",
                         "node.data-dir: is missing",
                         "raft.listen: is missing",
@@ -81,7 +81,7 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_the_file_is_not_yaml_then_the_line_is_named() {
-        assertThat(config.problems("cluster: a\nnode: {id: x\nraft: y\n"))
+        assertThat(config.problems("group: a\nnode: {id: x\nraft: y\n"))
                 .singleElement()
                 .asString()
                 .startsWith("h.yaml:3: is not YAML: ");
@@ -89,7 +89,7 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_the_file_has_two_documents_then_it_is_rejected() {
-        assertThat(config.problems(MINIMAL + "---\ncluster: b\n"))
+        assertThat(config.problems(MINIMAL + "---\ngroup: b\n"))
                 .singleElement()
                 .asString()
                 .startsWith("h.yaml:8: is not YAML");
@@ -97,7 +97,7 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_the_file_is_not_utf_8_then_it_is_rejected() throws Exception {
-        Files.write(config.file(), "cluster: größe\n".getBytes(StandardCharsets.ISO_8859_1));
+        Files.write(config.file(), "group: größe\n".getBytes(StandardCharsets.ISO_8859_1));
         try {
             ConfigurationLoader.load(config.file(), Map.of());
             throw new AssertionError("not UTF-8");
@@ -108,7 +108,7 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_the_file_is_too_large_then_it_is_rejected() {
-        expect("cluster: " + "x".repeat(2 * 1024 * 1024), "h.yaml: is larger than 1 MiB");
+        expect("group: " + "x".repeat(2 * 1024 * 1024), "h.yaml: is larger than 1 MiB");
     }
 
     @Test
@@ -116,7 +116,7 @@ class ConfigurationProblemsTest {
         assertThat(
                         config.problems(
                                 """
-                        clusterr: orders
+                        groupp: orders
                         node: { id: "dc 1", data-dir: data }
                         raft:
                           listen: nowhere
@@ -127,7 +127,7 @@ class ConfigurationProblemsTest {
                         """))
                 .hasSize(11)
                 .allMatch(line -> line.matches("h\\.yaml(:\\d)?: [a-z.1-]+: .+"))
-                .contains("h.yaml:1: clusterr: is not a known key; did you mean 'cluster'?");
+                .contains("h.yaml:1: groupp: is not a known key; did you mean 'group'?");
     }
 
     @Test
@@ -135,7 +135,7 @@ class ConfigurationProblemsTest {
         expect(
                 MINIMAL.replace("election", "") + "snapshots: {}\nzzz: 1\n",
                 "h.yaml:8: snapshots: is not a known key; did you mean 'snapshot'?",
-                "h.yaml:9: zzz: is not a known key; known here: cluster, node, raft, http, kv, snapshot, log, stores, topology, notifications");
+                "h.yaml:9: zzz: is not a known key; known here: group, node, raft, http, kv, snapshot, log, stores, topology, hooks, notifications");
         expect(
                 minimal("data-dir: data }", "data-dir: data, data_dir: x }"),
                 "h.yaml:2: node.data_dir: is not a known key; did you mean 'data-dir'?");
@@ -146,13 +146,13 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_a_key_is_set_twice_then_the_second_is_reported() {
-        expect(MINIMAL + "cluster: again\n", "h.yaml:8: cluster: is given twice");
+        expect(MINIMAL + "group: again\n", "h.yaml:8: group: is given twice");
     }
 
     @Test
     void when_a_value_has_the_wrong_form_then_it_is_reported() {
-        expect(minimal("cluster: orders", "cluster: [orders]"), "h.yaml:1: cluster: should be one value");
-        expect(minimal("cluster: orders", "cluster:"), "h.yaml:1: cluster: has no value");
+        expect(minimal("group: orders", "group: [orders]"), "h.yaml:1: group: should be one value");
+        expect(minimal("group: orders", "group:"), "h.yaml:1: group: has no value");
         expect(MINIMAL + "kv: 1\n", "h.yaml:8: kv: should be a block of keys");
         expect(MINIMAL + "stores: {a: 1}\n", "h.yaml:8: stores: should be a list");
         expect(MINIMAL + "snapshot: {[1]: 2}\n", "h.yaml:8: snapshot: a key should be a plain word");
@@ -162,10 +162,10 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_a_name_has_an_invalid_character_then_the_character_is_reported() {
-        assertThat(config.problems(minimal("cluster: orders", "cluster: a/b")))
+        assertThat(config.problems(minimal("group: orders", "group: a/b")))
                 .singleElement()
                 .asString()
-                .startsWith("h.yaml:1: cluster: cluster 'a/b' contains a character")
+                .startsWith("h.yaml:1: group: group 'a/b' contains a character")
                 .contains("'/' (U+002F) at position 2");
     }
 
@@ -218,8 +218,8 @@ class ConfigurationProblemsTest {
     @Test
     void when_a_value_a_key_or_a_list_is_too_long_then_the_limit_is_reported() {
         expect(
-                minimal("cluster: orders", "cluster: " + "x".repeat(16_385)),
-                "h.yaml:1: cluster: has 16385 characters; the limit is 16384");
+                minimal("group: orders", "group: " + "x".repeat(16_385)),
+                "h.yaml:1: group: has 16385 characters; the limit is 16384");
         expect(MINIMAL + "stores: [" + "{}, ".repeat(257) + "]\n", "h.yaml:8: stores: has 257 items; the limit is 256");
         assertThat(config.problems(MINIMAL + "? " + "x".repeat(513) + "\n: 1\n"))
                 .singleElement()
@@ -259,8 +259,8 @@ class ConfigurationProblemsTest {
                 minimal("data-dir: data", "data-dir: \"da" + escape + "ta\""),
                 "h.yaml:2: node.data-dir: has a control character, " + name + ", at position 3");
         expect(
-                minimal("cluster: orders", "cluster: \"" + escape + "\""),
-                "h.yaml:1: cluster: has a control character, " + name + ", at position 1");
+                minimal("group: orders", "group: \"" + escape + "\""),
+                "h.yaml:1: group: has a control character, " + name + ", at position 1");
         expect(
                 MINIMAL + "stores:\n- {name: c, type: consul, url: 'http://127.0.0.1:1', token-file: \"c" + escape
                         + "\"}\n",
@@ -272,7 +272,7 @@ class ConfigurationProblemsTest {
         expect(
                 MINIMAL + "\"zz\\nh.yaml:1: forged\\e[2J\\u202e\": 1\n",
                 "h.yaml:8: zz?h.yaml:1: forged?[2J?: is not a known key;"
-                        + " known here: cluster, node, raft, http, kv, snapshot, log, stores, topology, notifications");
+                        + " known here: group, node, raft, http, kv, snapshot, log, stores, topology, hooks, notifications");
     }
 
     @Test
@@ -290,9 +290,8 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_a_variable_has_a_line_end_then_the_variable_is_reported() {
-        assertThat(config.problems(MINIMAL, Map.of("HELIOGRAPH_CLUSTER", "a\nb")))
-                .containsExactly(
-                        "environment HELIOGRAPH_CLUSTER: cluster: has a control character, U+000A, at position 2");
+        assertThat(config.problems(MINIMAL, Map.of("HELIOGRAPH_GROUP", "a\nb")))
+                .containsExactly("environment HELIOGRAPH_GROUP: group: has a control character, U+000A, at position 2");
     }
 
     @Test
@@ -332,11 +331,11 @@ class ConfigurationProblemsTest {
                         "environment HELIOGRAPH_HTTP_LISTENN: does not override any key");
     }
 
-    /** Someone may set them for all programs, for example in /etc/environment. */
+    /** An operator may set them system-wide, for example in /etc/environment. */
     @Test
     void when_a_hook_or_the_command_line_has_a_variable_then_it_is_no_problem() throws Exception {
         Map<String, String> variables = new TreeMap<>();
-        for (String place : List.of("deploy/hooks", "deploy/compose", "deploy/debian", "docs/cli.md")) {
+        for (String place : List.of("deploy/hooks", "deploy/compose", "deploy/debian", "docs/reference/cli.md")) {
             try (Stream<Path> files = Files.walk(Path.of("..", place))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     Pattern.compile("HELIOGRAPH_[A-Z_]+")
@@ -355,5 +354,16 @@ class ConfigurationProblemsTest {
         assertThat(config.problems(MINIMAL, Map.of("HELIOGRAPH_RAFT_LISTEN", "nowhere")))
                 .containsExactly(
                         "environment HELIOGRAPH_RAFT_LISTEN: raft.listen: 'nowhere' is not host:port, for example db1:3306");
+    }
+
+    @Test
+    void when_a_key_is_retired_then_the_problem_names_its_replacement() throws Exception {
+        String retired = "cluster: a\ntopology: {failover-program: a, moves: a, clusters: {orders: {moves: a}}}\n";
+        assertThat(String.join("\n", config.problems(MINIMAL + retired)))
+                .contains(
+                        " cluster: is not a known key; did you mean 'group'?",
+                        "topology.failover-program: is not a known key; did you mean 'hooks.pre-failover'?",
+                        "topology.moves: is not a known key; did you mean 'admin'?",
+                        "topology.clusters.orders.moves: is not a known key; did you mean 'admin'?");
     }
 }

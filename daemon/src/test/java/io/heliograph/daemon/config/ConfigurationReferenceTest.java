@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares {@code docs/configuration.md} with the loader. {@code -Dheliograph.write-reference=true} generates the page
+ * Compares {@code docs/reference/configuration.md} with the loader. {@code -Dheliograph.write-reference=true} generates the page
  * first.
  */
 class ConfigurationReferenceTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+    private static final Path PAGE = Path.of("..", "docs", "reference", "configuration.md");
 
     @TempDir
     private static Path directory = Path.of("");
@@ -182,7 +182,7 @@ class ConfigurationReferenceTest {
     /** A minimal valid configuration, with a store of a type that has this key. */
     private static KeyDocument good(Row key) {
         KeyDocument document = new KeyDocument()
-                .put("cluster", "orders")
+                .put("group", "orders")
                 .put("node.id", KeyDocument.NAME)
                 .put("node.data-dir", "data")
                 .put("raft.listen", "127.0.0.1:10008")

@@ -55,8 +55,8 @@ enum HostileDocument {
 
     private String text() {
         return switch (this) {
-            case TEN_MEGABYTES_OF_ONE_VALUE -> "cluster: " + "x".repeat(10 * MEGABYTE);
-            case A_MEGABYTE_OF_ONE_VALUE -> "cluster: " + full("x");
+            case TEN_MEGABYTES_OF_ONE_VALUE -> "group: " + "x".repeat(10 * MEGABYTE);
+            case A_MEGABYTE_OF_ONE_VALUE -> "group: " + full("x");
             case A_MEGABYTE_OF_ONE_KEY -> "? " + full("x") + "\n: 1\n";
             case MANY_UNKNOWN_KEYS -> counted("k%d: 1\n");
             case ONE_KEY_MANY_TIMES -> full("a: 1\n");
@@ -64,9 +64,9 @@ enum HostileDocument {
             case MANY_MEMBERS -> "raft:\n  members:\n" + counted("    m%d: {}\n");
             case MANY_STORES_THAT_ARE_ONE -> "x: &x {name: s, " + counted("k%d: 1, ", MEGABYTE / 20) + "}\nstores: ["
                     + "*x, ".repeat(MEGABYTE / 8) + "]";
-            case ITSELF -> "cluster: &a [*a]\nraft: &b {members: *b}\nstores: &c [*c]\n";
+            case ITSELF -> "group: &a [*a]\nraft: &b {members: *b}\nstores: &c [*c]\n";
             case ITSELF_AS_A_KEY -> "&a {*a : 1}\n";
-            case MERGED -> "a: &a {cluster: x}\n<<: *a\n";
+            case MERGED -> "a: &a {group: x}\n<<: *a\n";
             case A_LOGGER_OF_A_MILLION_PARTS -> "log: {levels: {? " + full("a.") + "a : info}}";
             case A_URL_OF_A_MILLION_PARTS -> store("consul", "url: \"http://" + full("a.") + "/\"");
             case SERVERS_WITHOUT_END -> store("zookeeper", "connect: \"" + full("a:1,") + "\"");
@@ -85,13 +85,13 @@ enum HostileDocument {
             case A_BILLION_LAUGHS -> laughs();
             case A_BYTE_ORDER_MARK -> "\uFEFF" + ConfigFile.MINIMAL;
             case NULS -> ConfigFile.MINIMAL.replace("orders", "or\0ders");
-            case TABS -> "cluster:\torders\nnode:\n\tid: dc1\n";
+            case TABS -> "group:\torders\nnode:\n\tid: dc1\n";
             case ODD_LINE_ENDS -> ConfigFile.MINIMAL.replace("\n", "\u2028") + "\u0085\r";
             case A_HUGE_NUMBER -> ConfigFile.MINIMAL.replace("127.0.0.1:10008", "127.0.0.1:" + "9".repeat(5000));
             case A_DURATION_WITHOUT_END -> "snapshot: {after-failover: " + full("9") + "h}";
             case TAGS -> "!!javax.script.ScriptEngineManager [!!java.net.URL [\"http://127.0.0.1:1/\"]]\n";
             case DIRECTIVES -> "%YAML 9.9\n%TAG ! tag:example.org,2026:\n---\n!x {}\n";
-            case QUOTES_WITHOUT_END -> "cluster: \"" + full("\\u0041");
+            case QUOTES_WITHOUT_END -> "group: \"" + full("\\u0041");
             case TRAVERSAL -> ConfigFile.MINIMAL.replace("orders", "../../etc").replace("id: dc1", "id: ..")
                     + "stores:\n- {name: \"../../x\", type: jdbc, url: \"jdbc:sqlite:x\", password-file: \"../../../../nosuch\"}\n";
             case A_DEVICE_AS_A_SECRET -> store("zookeeper", "connect: z, auth-file: /dev/zero");
@@ -130,6 +130,6 @@ enum HostileDocument {
             String before = "*a" + (i - 1) + ", ";
             text.append("a" + i + ": &a" + i + " [" + before.repeat(9) + "]\n");
         }
-        return text + "stores: *a39\ncluster: *a39\n";
+        return text + "stores: *a39\ngroup: *a39\n";
     }
 }

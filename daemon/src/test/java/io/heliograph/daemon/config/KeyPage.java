@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Generates {@code docs/configuration.md} from the records in {@link Configuration} and their comments. */
+/** Generates {@code docs/reference/configuration.md} from the records in {@link Configuration} and their comments. */
 final class KeyPage {
 
     private static final Path RECORDS =
@@ -148,7 +148,7 @@ final class KeyPage {
                 .forEach(isCommon -> rows.forEach((row, stores) -> {
                     if (isCommon == (stores.isEmpty() || stores.size() == 3)) {
                         String section =
-                                row.parent().isEmpty() ? "cluster" : row.path().split("[.\\[]")[0];
+                                row.parent().isEmpty() ? "group" : row.path().split("[.\\[]")[0];
                         tables.computeIfAbsent(section, name -> new StringBuilder(head(name, !stores.isEmpty())))
                                 .append(line(row, stores));
                     }

@@ -11,7 +11,7 @@ class OrchestratorImportTest {
 
     @Test
     void when_the_migration_page_is_compared_then_it_has_the_counterparts_that_the_command_prints() throws IOException {
-        assertThat(Files.readString(Path.of("..", "docs", "migrate-from-orchestrator.md")))
+        assertThat(Files.readString(Path.of("..", "docs", "how-to", "migrate-from-orchestrator.md")))
                 .contains(OrchestratorImport.settingsTable());
     }
 }

@@ -109,7 +109,7 @@ class StoreProblemsTest {
     void when_an_isolated_node_would_empty_a_store_that_others_write_to_then_it_is_reported() {
         expect(
                 "- { name: c, type: consul, url: \"http://c:8500\", datacenters: all, blank-without-quorum: 30s }\n",
-                "h.yaml:9: stores.c.blank-without-quorum: needs 'datacenters: local': other nodes write to the others");
+                "h.yaml:9: stores.c.blank-without-quorum: needs 'datacenters: local': other nodes also write to the remote datacenters");
     }
 
     @Test

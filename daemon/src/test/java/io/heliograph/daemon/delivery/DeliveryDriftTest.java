@@ -62,15 +62,15 @@ class DeliveryDriftTest {
     }
 
     @Test
-    void when_a_cluster_is_forgotten_then_its_keys_get_the_last_master_and_are_let_go() {
+    void when_a_cluster_is_removed_then_its_keys_get_the_last_master_and_are_no_longer_managed() {
         state.setMaster("a", "db1:3306");
         state.setMaster("b", "db1:3306");
         worker.step();
         store.respondWith((s, set) -> new Unavailable("connection refused"));
         state.setMaster("a", "db2:3306");
         worker.step();
-        state.apply(new Command.ForgetCluster("a"));
-        state.apply(new Command.ForgetCluster("b"));
+        state.apply(new Command.RemoveCluster("a"));
+        state.apply(new Command.RemoveCluster("b"));
         store.heal();
         clock.advance(MINUTE);
         worker.step();
@@ -298,7 +298,7 @@ class DeliveryDriftTest {
         assertThat(worker.status().state()).isEqualTo(StoreStatus.State.DOWN);
     }
 
-    /** Nobody writes for hours, so only the checks can find out. */
+    /** Without writes, only the drift checks can detect the outage. */
     @Test
     void when_a_store_dies_after_a_write_then_it_shows_as_down_after_two_checks() {
         state.put("k", "1");

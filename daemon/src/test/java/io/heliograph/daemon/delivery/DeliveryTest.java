@@ -133,7 +133,7 @@ class DeliveryTest {
         assertThat(shortestNanos(name, last)).isLessThan(Delivery.LAST_STORE_DELAY.toNanos());
     }
 
-    /** The JVM goes on when it cannot create a thread, and so must the delivery. */
+    /** The JVM survives a failure to create a thread, and so must the delivery. */
     @Test
     void when_the_process_has_too_many_threads_for_a_moment_then_the_store_gets_its_writes_later() {
         AtomicBoolean isLimited = new AtomicBoolean(true);
@@ -166,7 +166,7 @@ class DeliveryTest {
     }
 
     @Test
-    void when_a_failover_happens_during_the_first_write_then_its_delivery_has_a_time() {
+    void when_a_master_changes_during_the_first_write_then_its_delivery_has_a_time() {
         state.setMaster("orders", "db1:3306");
         AtomicBoolean isFirst = new AtomicBoolean(true);
         FakeStore first = new FakeStore();
@@ -190,9 +190,9 @@ class DeliveryTest {
         }
     }
 
-    /** A restarted node applies old failovers again. */
+    /** A restarted node replays old changes of master. */
     @Test
-    void when_times_are_read_before_the_node_has_caught_up_then_replayed_failovers_get_no_time() {
+    void when_times_are_read_before_the_node_has_caught_up_then_replayed_master_changes_get_no_time() {
         try (Delivery timed = new Delivery(state::desired, () -> FakeStore.OWNER, new Attempts())) {
             timed.put("replayed", "fake", new FakeStore(), KeyLayout.CLASSIC, DriftSettings.DEFAULT);
             timed.recordTimes(state.machine()::state, "mysql/master");
@@ -344,7 +344,7 @@ class DeliveryTest {
         return (List<WriteSet>) arguments[0];
     }
 
-    /** The old store, at another address, gets the failover. The new one never responds. */
+    /** The old store, at another address, receives the new master. The new one never responds. */
     @Test
     void when_a_replaced_store_completes_its_last_write_then_it_does_not_count_for_the_new_one() throws Exception {
         CountDownLatch inside = new CountDownLatch(1);

@@ -2,10 +2,10 @@ package io.heliograph.daemon.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Command.ForgetCluster;
+import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.StateMachineFixture;
-import io.heliograph.fsm.FailoverHistory;
+import io.heliograph.fsm.MasterHistory;
 import io.heliograph.kv.Revision;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +39,7 @@ class DeliveryTimesTest {
     }
 
     @Test
-    void when_a_failover_was_delivered_then_its_first_time_stays() {
+    void when_a_master_change_was_delivered_then_its_first_time_stays() {
         state.setMaster("a", "db1:1");
         state.setMaster("a", "db2:1");
         state.setMaster("b", "db1:1");
@@ -55,7 +55,7 @@ class DeliveryTimesTest {
     }
 
     @Test
-    void when_a_newer_failover_was_delivered_instead_then_both_have_its_time() {
+    void when_a_newer_master_change_was_delivered_instead_then_both_have_its_time() {
         for (int i = 1; i <= 3; i++) {
             state.setMaster("a", "db" + i + ":1");
         }
@@ -67,7 +67,7 @@ class DeliveryTimesTest {
     }
 
     @Test
-    void when_a_failover_is_older_than_this_process_then_its_time_is_unknown() {
+    void when_a_master_change_is_older_than_this_process_then_its_time_is_unknown() {
         state.setMaster("a", "db1:1");
         state.setMaster("a", "db2:1");
         DeliveryTimes restarted = new DeliveryTimes(() -> state.machine().state(), "mysql/master", clock, arrived::add);
@@ -77,28 +77,28 @@ class DeliveryTimesTest {
     }
 
     @Test
-    void when_the_cluster_is_forgotten_then_its_failovers_still_get_their_time() {
+    void when_the_cluster_is_removed_then_its_master_changes_still_get_their_time() {
         state.setMaster("a", "db1:1");
         state.setMaster("a", "db2:1");
-        state.apply(new ForgetCluster("a"));
+        state.apply(new RemoveCluster("a"));
         held.put("mysql/master/a", revision(2));
         update();
         assertThat(times.times()).containsOnlyKeys(revision(2));
     }
 
     @Test
-    void when_the_history_drops_failovers_then_their_times_are_removed() {
+    void when_the_history_drops_master_changes_then_their_times_are_removed() {
         state.setMaster("never", "db1:1");
         state.setMaster("never", "db2:1");
         state.setMaster("a", "db0:1");
         held.put("mysql/master/a", revision(1_000_000));
-        for (int i = 1; i <= FailoverHistory.CAPACITY + 10; i++) {
+        for (int i = 1; i <= MasterHistory.CAPACITY + 10; i++) {
             state.setMaster("a", "db" + i + ":1");
             update();
         }
-        assertThat(times.times()).hasSize(FailoverHistory.CAPACITY);
+        assertThat(times.times()).hasSize(MasterHistory.CAPACITY);
         held.put("mysql/master/never", revision(1_000_000));
         update();
-        assertThat(times.times()).hasSize(FailoverHistory.CAPACITY).doesNotContainKey(revision(2));
+        assertThat(times.times()).hasSize(MasterHistory.CAPACITY).doesNotContainKey(revision(2));
     }
 }

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A store that names no masters while its node is isolated. */
+/** A store whose master keys are blanked while its node is isolated. */
 class QuorumLossTest {
 
     private final FakeStore store = new FakeStore();
@@ -62,7 +62,7 @@ class QuorumLossTest {
     }
 
     @Test
-    void when_there_is_no_quorum_for_too_long_then_masters_are_empty_until_it_is_back() {
+    void when_there_is_no_quorum_for_too_long_then_master_keys_are_blanked_until_it_returns() {
         lastContact = Duration.ofSeconds(30);
         steps();
         expect("db1:3306");
@@ -107,7 +107,7 @@ class QuorumLossTest {
         expect("");
     }
 
-    /** Another batch would delete a key again that someone has created since. */
+    /** Another batch would delete a key again that another client has created since. */
     @Test
     void when_the_node_compares_all_keys_meanwhile_then_only_masters_are_written_again() {
         state.apply(new Command.DeleteEntry("feature/x"));

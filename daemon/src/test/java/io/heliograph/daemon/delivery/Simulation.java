@@ -140,12 +140,12 @@ final class Simulation {
         }
     }
 
-    /** Whether the group decided this write set, converted to a layout. */
+    /** Whether the group committed this write set, converted to a layout. */
     boolean hasDecided(int layout, WriteSet set) {
         return decidedByLayout.get(layout).contains(set);
     }
 
-    /** The group decides during a call to a store, and this node may apply it. */
+    /** The group commits a write during a call to a store, and this node may apply it. */
     void decideAndReplicate() {
         decide();
         replicate();

@@ -191,7 +191,7 @@ public final class FakeLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletableFuture<byte[]> ask(String member, String subject, byte[] request, Duration timeout) {
+    public CompletableFuture<byte[]> send(String member, String subject, byte[] request, Duration timeout) {
         FakeLog other = group.get(member);
         if (other == null || other.isClosed) {
             return CompletableFuture.failedFuture(new RequestFailedException("connection refused", null));

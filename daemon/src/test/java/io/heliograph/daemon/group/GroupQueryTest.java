@@ -19,7 +19,7 @@ class GroupQueryTest {
 
     private static final Duration TIMEOUT = Patience.seconds(3);
 
-    private record Question(HostPort server, Map<HostPort, Integer> weights) {}
+    private record Request(HostPort server, Map<HostPort, Integer> weights) {}
 
     private final FakeLog one = new FakeLog("dc1", new StateMachineFixture().machine());
     private final FakeLog other = new FakeLog("dc2", new StateMachineFixture().machine());
@@ -30,35 +30,35 @@ class GroupQueryTest {
         one.members(List.of(GroupMember.asConfigured("dc1", true), GroupMember.asConfigured("dc2", true)));
     }
 
-    private static GroupQuery<Question, String> query(FakeLog log) {
+    private static GroupQuery<Request, String> query(FakeLog log) {
         return new GroupQuery<>(
                 log,
                 "test",
                 new GroupQuery.Type<>() {},
                 new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(log.status().self() + " got " + question));
+                request -> CompletableFuture.completedFuture(log.status().self() + " got " + request));
     }
 
     @Test
-    void when_all_members_are_asked_then_each_one_gets_the_question_as_it_was() {
-        GroupQuery<Question, String> query = query(one);
+    void when_a_request_is_broadcast_then_each_member_receives_it_unchanged() {
+        GroupQuery<Request, String> query = query(one);
         query(other);
         HostPort server = new HostPort("db1", 3306);
-        Question question = new Question(server, Map.of(server, 7));
+        Request request = new Request(server, Map.of(server, 7));
 
-        assertThat(query.askAll(question, TIMEOUT).join().values())
-                .containsExactly(Optional.of("dc1 got " + question), Optional.of("dc2 got " + question));
+        assertThat(query.broadcast(request, TIMEOUT).join().values())
+                .containsExactly(Optional.of("dc1 got " + request), Optional.of("dc2 got " + request));
     }
 
     @Test
-    void when_a_member_does_not_serve_the_question_then_asking_it_fails() {
-        assertThat(query(one).ask("dc2", new Question(new HostPort("a", 1), Map.of()), TIMEOUT))
+    void when_a_member_does_not_serve_the_query_then_a_request_to_it_fails() {
+        assertThat(query(one).send("dc2", new Request(new HostPort("a", 1), Map.of()), TIMEOUT))
                 .failsWithin(TIMEOUT);
     }
 
-    private static Duration ask(GroupQuery<Question, String> query) {
+    private static Duration timeBroadcast(GroupQuery<Request, String> query) {
         long started = System.nanoTime();
-        assertThat(query.askResponsive(new Question(new HostPort("a", 1), Map.of()), TIMEOUT)
+        assertThat(query.broadcastToResponsive(new Request(new HostPort("a", 1), Map.of()), TIMEOUT)
                         .join()
                         .values())
                 .last()
@@ -67,11 +67,11 @@ class GroupQueryTest {
     }
 
     @Test
-    void when_a_member_gives_no_answer_then_only_the_first_question_waits_for_it() {
-        GroupQuery<Question, String> query = query(one);
+    void when_a_member_does_not_respond_then_only_the_first_request_waits_for_it() {
+        GroupQuery<Request, String> query = query(one);
         query(other);
         other.becomeSilent();
-        assertThat(ask(query)).isGreaterThanOrEqualTo(TIMEOUT.minusMillis(50));
-        assertThat(ask(query)).isLessThan(TIMEOUT.dividedBy(2));
+        assertThat(timeBroadcast(query)).isGreaterThanOrEqualTo(TIMEOUT.minusMillis(50));
+        assertThat(timeBroadcast(query)).isLessThan(TIMEOUT.dividedBy(2));
     }
 }

@@ -43,7 +43,7 @@ class BadRequestTest {
     @CsvSource(
             delimiter = ';',
             value = {
-                "''; should be a JSON object with [master, unresolvedOk, generation, force]",
+                "''; should be a JSON object with [master, unresolvedOk, kind, servers, dataCentres, force]",
                 "null; should be a JSON object",
                 "[]; should be a JSON object",
                 "\"db1:3306\"; should be a JSON object",
@@ -70,21 +70,21 @@ class BadRequestTest {
     @Test
     void when_a_list_of_servers_is_one_string_then_it_is_rejected() {
         node.state.setMaster("billing", "db1:1");
-        String body = "{\"servers\":[\"db1:1\",\"db2:1\"],\"failover\":true,\"never\":\"db2:1\"}";
-        expect(node.client.call("PUT", "/v1/clusters/billing/watch", body), 400, "the field never should be a list");
+        String body = "{\"addServers\":[\"db1:1\",\"db2:1\"],\"autoFailover\":true,\"noPromote\":\"db2:1\"}";
+        expect(node.client.call("PATCH", "/v1/clusters/billing", body), 400, "the field noPromote should be a list");
     }
 
     @Test
     void when_a_field_of_a_failover_is_invalid_then_it_is_named() {
-        String path = "/v1/clusters/orders/failover";
-        expect(node.client.call("POST", path, "{\"expected\":\"db1:1\"}"), 400, "the field master is missing");
+        String path = "/v1/clusters/orders/master";
+        expect(node.client.call("PUT", path, "{\"expected\":\"db1:1\"}"), 400, "the field master is missing");
         expect(
-                node.client.call("POST", path, "{\"master\":\"db1:1\",\"expected\":\"x\"}"),
+                node.client.call("PUT", path, "{\"master\":\"db1:1\",\"expected\":\"x\"}"),
                 400,
                 "the field expected: 'x' is not host:port");
         String reason = "r".repeat(1001);
         expect(
-                node.client.call("POST", path, "{\"master\":\"db1:1\",\"reason\":\"" + reason + "\"}"),
+                node.client.call("PUT", path, "{\"master\":\"db1:1\",\"reason\":\"" + reason + "\"}"),
                 400,
                 "the field reason has more than 1000 characters");
     }
@@ -97,7 +97,7 @@ class BadRequestTest {
     })
     void when_an_alias_has_an_invalid_character_then_it_is_named(String alias, String named) {
         for (String[] each : new String[][] {
-            {"PUT", "", "{\"master\":\"db1:1\"}"}, {"POST", "/failover", "{\"master\":\"db1:1\"}"},
+            {"PUT", "", "{\"master\":\"db1:1\"}"}, {"PUT", "/master", "{\"master\":\"db1:1\"}"},
             {"POST", "/submit", ""}, {"DELETE", "", ""}
         }) {
             expect(node.client.call(each[0], "/v1/clusters/" + alias + each[1], each[2]), 400, named);
@@ -137,7 +137,7 @@ class BadRequestTest {
         expect(
                 node.client.call("POST", "/v1/clusters/orders", ""),
                 405,
-                "/v1/clusters/orders supports DELETE, GET, PUT");
+                "/v1/clusters/orders supports DELETE, GET, PATCH, PUT");
         expect(node.client.call("PATCH", "/v1/kv/a/b", ""), 405, "/v1/kv/a/b supports DELETE, GET, PUT");
         expect(node.client.call("DELETE", "/health/live", ""), 405, "supports GET");
         expect(node.client.call("POST", "/api/raft-snapshot", ""), 405, "supports GET");
@@ -175,7 +175,7 @@ class BadRequestTest {
         expect(node.client.call("POST", "/v1/submit?" + query, ""), 400, detail);
         expect(node.client.call("PUT", "/v1/clusters/a?" + query, "{\"master\":\"db1:1\"}"), 400, detail);
         expect(node.client.call("DELETE", "/v1/clusters/a?" + query, ""), 400, detail);
-        expect(node.client.call("POST", "/v1/clusters/a/failover?" + query, "{\"master\":\"db1:1\"}"), 400, detail);
+        expect(node.client.call("PUT", "/v1/clusters/a/master?" + query, "{\"master\":\"db1:1\"}"), 400, detail);
         expect(node.client.call("POST", "/v1/clusters/a/submit?" + query, ""), 400, detail);
         expect(node.client.call("PUT", "/v1/kv/a?" + query, "{\"value\":\"1\"}"), 400, detail);
     }

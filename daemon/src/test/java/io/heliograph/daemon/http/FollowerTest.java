@@ -58,7 +58,7 @@ class FollowerTest {
 
     @Test
     void when_the_leader_rejects_a_write_then_the_client_gets_its_response() {
-        Reply reply = follower.client.call("POST", "/v1/clusters/nosuch/failover", "{\"master\":\"db1:1\"}");
+        Reply reply = follower.client.call("PUT", "/v1/clusters/nosuch/master", "{\"master\":\"db1:1\"}");
         assertThat(reply.status()).isEqualTo(404);
         assertThat(reply.type()).isEqualTo("application/problem+json");
         assertThat(reply.detail()).isEqualTo("no cluster has the alias 'nosuch'");

@@ -1,7 +1,10 @@
 package io.heliograph.daemon.http;
 
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
@@ -23,13 +26,15 @@ import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FakeResolver;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.moves.MoveExecutor;
+import io.heliograph.daemon.reparent.ReparentExecutor;
 import io.heliograph.daemon.topology.NamedServers;
 import io.heliograph.daemon.topology.Topology;
 import io.heliograph.db.DatabaseLogin;
 import io.heliograph.db.DatabaseProbe;
 import io.heliograph.db.Logins;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Owner;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
@@ -58,7 +63,7 @@ public final class TestNode implements AutoCloseable {
     public final Client client;
     private final ApiServer server;
     private final Topology topology;
-    private final MoveExecutor moves;
+    private final ReparentExecutor moves;
     private final int port;
     private final AddressResolver resolver = FakeResolver.create();
     public volatile Tokens tokensFile = Tokens.NONE;
@@ -135,18 +140,18 @@ public final class TestNode implements AutoCloseable {
                 log,
                 state.machine()::state,
                 masters,
-                probe == null ? Map.of() : Map.of(Watch.Kind.MYSQL, probe),
+                probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
                 new NamedServers(state.machine()::state),
                 Duration.ofSeconds(1),
                 Duration.ZERO,
                 false);
-        moves = new MoveExecutor(
+        moves = new ReparentExecutor(
                 log,
                 state.machine()::state,
                 masters,
                 topology,
                 probe,
-                alias -> new MoveExecutor.Login("repl", "secret"),
+                alias -> new ReparentExecutor.Login("repl", "secret"),
                 null,
                 cluster -> List.of(),
                 InstantSource.system());
@@ -154,7 +159,7 @@ public final class TestNode implements AutoCloseable {
         delivery.start();
     }
 
-    /** All that tests write, but not {@code vault}. */
+    /** Covers every key that the tests write, but not {@code vault}. */
     private static final List<String> ENTRY_PREFIXES =
             List.of("a", "a b", "audited", "audited x", "feature", "features", "k", "mysql", "plain", "some", "x");
 
@@ -170,11 +175,16 @@ public final class TestNode implements AutoCloseable {
         return new TestNode("dc1", Map.of("dc1", FreePorts.next()));
     }
 
-    /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
-    public static TestNode monitoring() throws IOException {
+    /** A node that can log in to MySQL and MariaDB servers, but runs no periodic probes. */
+    static TestNode withLogin(String id, Map<String, Integer> ports) throws IOException {
         Logins logins = server -> new DatabaseLogin("helio", "any", null, false);
         DatabaseProbe probe = DatabaseProbe.mysql(logins, logins, Patience.seconds(1));
-        TestNode node = new TestNode("dc1", Map.of("dc1", FreePorts.next()), Authenticator.open(), null, true, probe);
+        return new TestNode(id, ports, Authenticator.open(), null, true, probe);
+    }
+
+    /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
+    public static TestNode monitoring() throws IOException {
+        TestNode node = withLogin("dc1", Map.of("dc1", FreePorts.next()));
         node.state.machine().onChange(node.topology::wake);
         node.state.machine().onChange(node.moves::wake);
         node.topology.start();
@@ -198,12 +208,27 @@ public final class TestNode implements AutoCloseable {
                 Configuration.Log.DEFAULT,
                 List.of(),
                 Configuration.Topology.NONE,
+                Configuration.Hooks.NONE,
                 Configuration.Notifications.NONE);
     }
 
     /** A server without authentication that does not handle requests yet. */
     public static ApiServer openServer(String listen) throws IOException {
         return ApiServer.open(new Configuration.Http(listen, REQUEST_TIMEOUT), Authenticator.open());
+    }
+
+    /** Replaces the monitored servers of a cluster without checking them. */
+    public void monitor(String alias, Monitoring.Kind kind, List<HostPort> servers) {
+        RegisteredCluster cluster =
+                state.machine().state().clusters().get(alias).orElseThrow();
+        masters.configure(cluster, new ClusterSettings(kind, servers, cluster.policy(), Placement.NONE));
+    }
+
+    /** Sets the policy of the cluster {@code orders} without checking its servers. */
+    public void setPolicy(FailoverPolicy policy) {
+        RegisteredCluster cluster =
+                state.machine().state().clusters().get("orders").orElseThrow();
+        masters.configure(cluster, cluster.settings().orElseThrow().withPolicy(policy));
     }
 
     public int port() {

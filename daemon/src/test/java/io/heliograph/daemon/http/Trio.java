@@ -5,6 +5,7 @@ import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Three nodes with a store each. dc1 leads; the others apply its writes at once. */
 public final class Trio implements AutoCloseable {
@@ -14,10 +15,17 @@ public final class Trio implements AutoCloseable {
     public final TestNode dc3;
 
     public Trio() throws IOException {
+        this(Set.of());
+    }
+
+    /**
+     * @param withLogin ids of the nodes that can log in to MySQL servers
+     */
+    public Trio(Set<String> withLogin) throws IOException {
         Map<String, Integer> ports = Map.of("dc1", FreePorts.next(), "dc2", FreePorts.next(), "dc3", FreePorts.next());
-        dc1 = new TestNode("dc1", ports);
-        dc2 = new TestNode("dc2", ports);
-        dc3 = new TestNode("dc3", ports);
+        dc1 = withLogin.contains("dc1") ? TestNode.withLogin("dc1", ports) : new TestNode("dc1", ports);
+        dc2 = withLogin.contains("dc2") ? TestNode.withLogin("dc2", ports) : new TestNode("dc2", ports);
+        dc3 = withLogin.contains("dc3") ? TestNode.withLogin("dc3", ports) : new TestNode("dc3", ports);
         TestNode.connect(dc1, dc2, dc3);
     }
 

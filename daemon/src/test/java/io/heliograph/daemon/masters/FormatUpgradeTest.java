@@ -155,7 +155,9 @@ class FormatUpgradeTest {
     }
 
     private WriteOutcome writeNewCommand() {
-        return running.get("dc2").writes.set("orders", HostPort.parse("127.0.0.1:3306"), false, 0, "alice");
+        return running.get("dc2")
+                .writes
+                .publish("orders", HostPort.parse("127.0.0.1:3306"), true, null, 0, "", "alice");
     }
 
     private void assertLevelStays(String reason) {

@@ -80,7 +80,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_master_is_set_then_the_command_has_its_addresses() {
-        WriteOutcome outcome = masters.set("a", DB1, false, 0, "");
+        WriteOutcome outcome = masters.add("a", DB1, false);
         assertThat(outcome)
                 .isEqualTo(new WriteOutcome.Committed(
                         Revision.of(1, 2),
@@ -94,21 +94,21 @@ class WriteServiceTest {
 
     @Test
     void when_a_write_has_a_lower_generation_than_the_master_then_it_is_refused() {
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
 
-        assertThat(masters.failover("a", DB2, false, null, 7, "", "alice")).isInstanceOf(WriteOutcome.Committed.class);
-        assertThat(masters.set("a", DB1, false, 6, "")).isInstanceOf(WriteOutcome.Refused.class);
+        assertThat(masters.publish("a", DB2, false, null, 7, "", "alice")).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(masters.publish("a", DB1, true, null, 6, "", "")).isInstanceOf(WriteOutcome.Refused.class);
     }
 
     @Test
     void when_a_store_holds_writes_of_an_earlier_group_then_the_first_write_has_a_higher_epoch() {
         storesEpoch = 4;
 
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(5);
         storesEpoch = 9;
-        masters.set("b", DB1, false, 0, "");
+        masters.add("b", DB1, false);
         assertThat(state.writeSet("mysql/master/b").revision().epoch())
                 .as("second write")
                 .isEqualTo(5);
@@ -120,12 +120,12 @@ class WriteServiceTest {
         log.members(Stream.of("dc1", "dc2", "dc3", "dc4")
                 .map(id -> new GroupMember(id, "", "", id.compareTo("dc2") > 0))
                 .toList());
-        assertThat(masters.set("a", DB1, false, 0, "")).isInstanceOf(WriteOutcome.Unavailable.class);
+        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Unavailable.class);
         log.whenCatchingUp = () -> {
             state.apply(new Command.BeginGroup(1, 7));
             state.setMaster("other", "db9:3306");
         };
-        assertThat(masters.set("a", DB1, false, 0, "")).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Committed.class);
     }
 
     private void restoreASnapshot() {
@@ -139,14 +139,14 @@ class WriteServiceTest {
         restoreASnapshot();
         storesEpoch = 2;
 
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(3);
         assertThat(state.writeSet("mysql/master/quiet").revision())
                 .as("not written since the restore")
                 .isEqualTo(Revision.of(2, 1));
         storesEpoch = 9;
-        masters.set("b", DB1, false, 0, "");
+        masters.add("b", DB1, false);
         assertThat(state.writeSet("mysql/master/b").revision().epoch()).isEqualTo(3);
     }
 
@@ -154,7 +154,7 @@ class WriteServiceTest {
     void when_a_group_was_restored_and_the_stores_are_empty_then_it_still_takes_a_new_epoch() {
         restoreASnapshot();
 
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(3);
     }
@@ -163,7 +163,7 @@ class WriteServiceTest {
     void when_the_stores_have_lower_epochs_then_the_epoch_stays() {
         storesEpoch = 0;
 
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
 
         assertThat(state.writeSet("mysql/master/a").revision()).isEqualTo(Revision.of(1, 2));
     }
@@ -172,7 +172,7 @@ class WriteServiceTest {
     void when_a_store_has_the_highest_possible_epoch_then_writes_continue() {
         storesEpoch = Revision.MAX_EPOCH;
 
-        assertThat(masters.set("a", DB1, false, 0, "")).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Committed.class);
     }
 
     @Test
@@ -180,11 +180,11 @@ class WriteServiceTest {
         storesEpoch = 4;
         log.respondWith(new CommitOutcome.Unknown("no answer"));
 
-        assertThat(masters.set("a", DB1, false, 0, "")).isInstanceOf(WriteOutcome.Unavailable.class);
+        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Unavailable.class);
 
         assertThat(log.appended()).isEqualTo(1);
         log.respondWith(null);
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(5);
     }
 
@@ -196,35 +196,35 @@ class WriteServiceTest {
 
     @Test
     void when_a_cluster_is_registered_with_an_unknown_host_then_it_is_rejected_unless_that_is_allowed() {
-        assertThat(masters.set("a", UNKNOWN, false, 0, ""))
+        assertThat(masters.add("a", UNKNOWN, false))
                 .isInstanceOfSatisfying(WriteOutcome.Refused.class, refused -> assertThat(refused.message())
                         .startsWith("the host nosuch cannot be resolved"));
         assertThat(log.appended()).isZero();
 
-        assertThat(warnings(masters.set("a", UNKNOWN, true, 0, "")))
+        assertThat(warnings(masters.add("a", UNKNOWN, true)))
                 .containsExactly("published without an IP address, because the host cannot be resolved: nosuch");
 
         assertThat(ipv4()).isEmpty();
     }
 
     @Test
-    void when_a_host_cannot_be_resolved_then_a_failover_to_it_succeeds_with_a_warning() {
-        masters.set("a", DB1, false, 0, "");
+    void when_a_host_cannot_be_resolved_then_it_is_published_with_a_warning() {
+        masters.add("a", DB1, false);
 
-        assertThat(warnings(masters.failover("a", UNKNOWN, false, null, 0, "", "")))
+        assertThat(warnings(masters.publish("a", UNKNOWN, false, null, 0, "", "")))
                 .hasSize(1);
 
         assertThat(ipv4()).isEmpty();
     }
 
     @Test
-    void when_dns_hangs_then_a_failover_publishes_the_last_known_address() {
-        masters.set("a", DB1, false, 0, "");
-        masters.failover("a", DB2, false, null, 0, "", "");
+    void when_dns_hangs_then_publish_uses_the_last_known_address() {
+        masters.add("a", DB1, false);
+        masters.publish("a", DB2, false, null, 0, "", "");
         hangs = true;
         long before = System.nanoTime();
 
-        assertThat(warnings(masters.failover("a", DB1, false, null, 0, "", "")))
+        assertThat(warnings(masters.publish("a", DB1, false, null, 0, "", "")))
                 .containsExactly("published with the last known IP address, because the host cannot be resolved:"
                         + " db1 10.0.0.1");
 
@@ -234,7 +234,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_host_has_only_an_ipv6_address_any_more_then_that_is_published_with_a_warning() {
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
         address = "2001:db8::1";
         await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             List<String> warnings = warnings(masters.submit("a"));
@@ -246,29 +246,29 @@ class WriteServiceTest {
     }
 
     @Test
-    void when_a_master_fails_over_then_the_history_has_reason_and_time() {
-        masters.set("a", DB1, false, 0, "");
+    void when_another_master_is_published_then_the_history_has_reason_and_time() {
+        masters.add("a", DB1, false);
         clock.advance(Duration.ofSeconds(5));
-        assertThat(masters.failover("a", DB2, false, DB1, 0, "dead", "")).isInstanceOf(WriteOutcome.Committed.class);
-        assertThat(state.machine().state().failovers().all()).singleElement().satisfies(failover -> {
+        assertThat(masters.publish("a", DB2, false, DB1, 0, "dead", "")).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(state.machine().state().history().all()).singleElement().satisfies(failover -> {
             assertThat(failover.reason()).isEqualTo("dead");
             assertThat(failover.decidedAt()).isEqualTo(clock.millis());
         });
     }
 
     @Test
-    void when_the_expected_master_has_another_name_then_the_failover_succeeds() {
-        masters.set("a", DB1, false, 0, "");
+    void when_the_expected_master_has_another_name_then_publish_succeeds() {
+        masters.add("a", DB1, false);
 
-        assertThat(masters.failover("a", DB2, false, HostPort.parse("DB1.:3306"), 0, "", ""))
+        assertThat(masters.publish("a", DB2, false, HostPort.parse("DB1.:3306"), 0, "", ""))
                 .isInstanceOf(WriteOutcome.Committed.class);
-        assertThat(masters.failover("a", DB1, false, HostPort.parse("db2:3307"), 0, "", ""))
+        assertThat(masters.publish("a", DB1, false, HostPort.parse("db2:3307"), 0, "", ""))
                 .isInstanceOf(WriteOutcome.Refused.class);
-        assertThat(masters.failover("a", DB1, false, HostPort.parse("nosuch:3306"), 0, "", ""))
+        assertThat(masters.publish("a", DB1, false, HostPort.parse("nosuch:3306"), 0, "", ""))
                 .isInstanceOf(WriteOutcome.Refused.class);
 
-        masters.set("b", HostPort.parse("nosuch:3306"), true, 0, "");
-        assertThat(masters.failover("b", DB2, false, HostPort.parse("NoSuch.:3306"), 0, "", ""))
+        masters.add("b", HostPort.parse("nosuch:3306"), true);
+        assertThat(masters.publish("b", DB2, false, HostPort.parse("NoSuch.:3306"), 0, "", ""))
                 .as("without DNS")
                 .isInstanceOf(WriteOutcome.Committed.class);
     }
@@ -277,8 +277,8 @@ class WriteServiceTest {
     @Test
     void when_a_late_call_has_another_name_of_the_new_master_then_it_still_means_that_cluster() {
         HostPort old = HostPort.parse("db9:3306");
-        masters.set("a", old, true, 0, "");
-        masters.failover("a", DB1, false, null, 0, "", "");
+        masters.add("a", old, true);
+        masters.publish("a", DB1, false, null, 0, "", "");
 
         assertThat(masters.aliasOf(old.toString(), HostPort.parse("DB1.:3306"))).isEqualTo("a");
         assertThat(masters.aliasOf(old.toString(), HostPort.parse("db2:3307"))).isEqualTo(old.toString());
@@ -286,20 +286,20 @@ class WriteServiceTest {
 
     @Test
     void when_the_state_machine_rejects_a_write_then_the_outcome_has_its_reason() {
-        assertThat(masters.failover("nosuch", DB1, false, null, 0, "", ""))
+        assertThat(masters.publish("nosuch", DB1, false, null, 0, "", ""))
                 .isEqualTo(new WriteOutcome.Refused(Reason.UNKNOWN_CLUSTER, "no cluster has the alias 'nosuch'", null));
-        masters.set("a", DB1, false, 0, "");
-        assertThat(masters.failover("a", DB2, false, HostPort.parse("other:3306"), 0, "", ""))
+        masters.add("a", DB1, false);
+        assertThat(masters.publish("a", DB2, false, HostPort.parse("other:3306"), 0, "", ""))
                 .isEqualTo(new WriteOutcome.Refused(
                         Reason.UNEXPECTED_MASTER, "the master of 'a' is db1:3306, not other:3306", DB1));
         assertThat(masters.put(new Entry("mysql/master/a", "x"))).isInstanceOf(WriteOutcome.Refused.class);
-        assertThat(masters.forget("nosuch")).isInstanceOf(WriteOutcome.Refused.class);
+        assertThat(masters.remove("nosuch")).isInstanceOf(WriteOutcome.Refused.class);
         assertThat(masters.submit("nosuch")).isInstanceOf(WriteOutcome.Refused.class);
     }
 
     @Test
     void when_masters_are_submitted_then_they_are_resolved_again() {
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
         address = "10.0.0.99";
         await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             assertThat(masters.submit("a")).isInstanceOf(WriteOutcome.Committed.class);
@@ -309,7 +309,7 @@ class WriteServiceTest {
 
     @Test
     void when_resolving_hangs_while_submitting_then_the_known_addresses_stay() {
-        masters.set("a", DB1, false, 0, "");
+        masters.add("a", DB1, false);
         hangs = true;
         masters.submitAll();
         assertThat(ipv4()).isEqualTo("10.0.0.1");
@@ -336,27 +336,27 @@ class WriteServiceTest {
 
     @Test
     void when_the_name_of_a_master_leads_elsewhere_then_naming_it_again_publishes_the_new_address() {
-        masters.failover("a", DB1, true, null, 0, "", "");
+        masters.publish("a", DB1, true, null, 0, "", "");
         int before = log.appended();
-        assertThat(masters.failover("a", DB1, true, null, 0, "", ""))
+        assertThat(masters.publish("a", DB1, true, null, 0, "", ""))
                 .isInstanceOfSatisfying(WriteOutcome.Committed.class, same -> assertThat(same.changed())
                         .isFalse());
-        assertThat(masters.followNames(List.of("a"))).isEmpty();
+        assertThat(masters.refreshAddresses(List.of("a"))).isEmpty();
         assertThat(log.appended()).isEqualTo(before + 1);
 
         address = "10.0.0.9";
-        masters.failover("a", DB1, true, null, 0, "", "");
+        masters.publish("a", DB1, true, null, 0, "", "");
         assertThat(ipv4()).isEqualTo("10.0.0.9");
 
         address = "10.0.0.8";
-        assertThat(masters.followNames(List.of("a"))).isPresent();
+        assertThat(masters.refreshAddresses(List.of("a"))).isPresent();
         assertThat(ipv4()).isEqualTo("10.0.0.8");
     }
 
     @Test
     void when_the_name_of_a_master_leads_elsewhere_then_the_leader_notices_it() {
-        masters.failover("a", DB1, true, null, 0, "", "");
-        NameFollower names = new NameFollower(log, state.machine()::state, masters);
+        masters.publish("a", DB1, true, null, 0, "", "");
+        AddressRefresher names = new AddressRefresher(log, state.machine()::state, masters);
         address = "10.0.0.9";
         log.setStatus(RaftRole.FOLLOWER, "dc2", true);
         names.round();
@@ -369,9 +369,9 @@ class WriteServiceTest {
     /** orchestrator passes the address of the old master as the alias of a cluster that has none there. */
     @Test
     void when_a_tool_names_a_cluster_by_its_old_master_then_that_cluster_gets_the_new_one() {
-        masters.failover("a", DB1, true, null, 0, "", "");
-        masters.failover("db1:3306", DB2, true, null, 0, "", "");
-        masters.failover("db1:3306", DB2, true, null, 0, "repeated", "");
+        masters.publish("a", DB1, true, null, 0, "", "");
+        masters.publish("db1:3306", DB2, true, null, 0, "", "");
+        masters.publish("db1:3306", DB2, true, null, 0, "repeated", "");
 
         assertThat(state.machine().state().clusters().all())
                 .singleElement()
@@ -384,12 +384,12 @@ class WriteServiceTest {
         state.setMaster("a", "db1:3306");
         log.loseLeader();
         assertThat(List.of(
-                        masters.set("a", DB2, false, 0, ""),
-                        masters.failover("a", DB2, false, null, 0, "", ""),
+                        masters.publish("a", DB2, true, null, 0, "", ""),
+                        masters.publish("a", DB2, false, null, 0, "", ""),
                         masters.submit("a"),
                         masters.submit("nosuch"),
                         masters.submitAll(),
-                        masters.forget("a"),
+                        masters.remove("a"),
                         masters.put(new Entry("k", "v"))))
                 .hasOnlyElementsOfType(WriteOutcome.Unavailable.class);
         assertThat(log.appended()).isZero();
@@ -424,9 +424,9 @@ class WriteServiceTest {
 
     @Test
     void when_an_alias_or_a_reason_cannot_be_stored_then_nothing_is_appended() {
-        assertThatIllegalArgumentException().isThrownBy(() -> masters.set("a/b", DB1, false, 0, ""));
+        assertThatIllegalArgumentException().isThrownBy(() -> masters.add("a/b", DB1, false));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> masters.failover("a", DB1, false, null, 0, "r".repeat(1001), ""));
+                .isThrownBy(() -> masters.publish("a", DB1, false, null, 0, "r".repeat(1001), ""));
         assertThat(log.appended()).isZero();
     }
 }

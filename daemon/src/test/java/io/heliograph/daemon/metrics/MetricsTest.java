@@ -7,7 +7,7 @@ import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.topology.Condition;
 import io.heliograph.daemon.topology.TopologyMonitor.Status;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.net.HostPort;
@@ -43,9 +43,10 @@ class MetricsTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `(heliograph_\\S+)` \\| (\\S+) \\| ([^|]*)\\| .+\\|$");
     private static final Pattern NAME = Pattern.compile("heliograph_[a-z_]+");
 
-    private static Failover failover(long revision, Instant time, String by) {
-        return new Failover(
+    private static MasterChange change(long revision, Instant time, String by) {
+        return new MasterChange(
                 "orders",
+                MasterChange.Kind.PUBLISHED,
                 HostPort.parse("db1:3306"),
                 HostPort.parse("db2:3306"),
                 "",
@@ -57,11 +58,11 @@ class MetricsTest {
     private static String scrape() {
         Metrics metrics = new Metrics();
         metrics.watchTopology(
-                () -> Map.of("orders", new Status(Condition.MASTER_GONE, Instant.EPOCH, null, 0, "", "", "")));
+                () -> Map.of("orders", new Status(Condition.DEAD_MASTER, Instant.EPOCH, null, 0, "", "", "")));
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
         metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));
-        metrics.watchFailovers(() -> List.of(failover(1, Instant.now().plusSeconds(9), "hook")));
+        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")));
         metrics.watchCertificate("http", () -> Optional.of(Instant.ofEpochSecond(1_900_000_000)));
         metrics.watchStores(() -> List.of(new StoreStatus(
                 "consul",
@@ -92,7 +93,7 @@ class MetricsTest {
 
     private static Map<String, String> documented() throws IOException {
         Map<String, String> rows = new TreeMap<>();
-        Matcher row = ROW.matcher(read("docs/metrics.md"));
+        Matcher row = ROW.matcher(read("docs/reference/metrics.md"));
         while (row.find()) {
             rows.put(row.group(1), row.group(2));
         }
@@ -126,7 +127,7 @@ class MetricsTest {
     @Test
     void when_metrics_have_labels_then_they_match_the_documentation() throws IOException {
         String scraped = scrape();
-        Matcher row = ROW.matcher(read("docs/metrics.md"));
+        Matcher row = ROW.matcher(read("docs/reference/metrics.md"));
         while (row.find()) {
             Set<String> labels = new TreeSet<>();
             Matcher sample = Pattern.compile("(?m)^" + row.group(1) + "(?:_count)?(?:\\{(.*)})? [0-9.E+-]+$")
@@ -164,15 +165,15 @@ class MetricsTest {
     @Test
     void when_masters_change_then_each_is_counted_once_and_the_counter_starts_at_zero() {
         Metrics metrics = new Metrics();
-        List<Failover> history = new ArrayList<>();
-        metrics.watchFailovers(() -> history);
+        List<MasterChange> history = new ArrayList<>();
+        metrics.watchHistory(() -> history);
         Instant later = Instant.now().plusSeconds(9);
-        history.add(failover(1, Instant.now().minusSeconds(60), "before-the-start"));
-        history.add(failover(2, later, ""));
-        String series = "heliograph_failovers_total{by=\"heliograph\",cluster=\"orders\"} ";
+        history.add(change(1, Instant.now().minusSeconds(60), "before-the-start"));
+        history.add(change(2, later, ""));
+        String series = "heliograph_master_changes_total{by=\"heliograph\",cluster=\"orders\",kind=\"published\"} ";
 
         assertThat(metrics.scrape()).contains(series + "0.0").doesNotContain("before-the-start");
-        history.add(failover(3, later, ""));
+        history.add(change(3, later, ""));
         assertThat(metrics.scrape()).contains(series + "1.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
@@ -197,7 +198,7 @@ class MetricsTest {
 
     @Test
     void when_writes_have_results_then_the_documentation_names_each() throws IOException {
-        String table = read("docs/metrics.md");
+        String table = read("docs/reference/metrics.md");
         for (StoreResult.Type type : StoreResult.Type.values()) {
             assertThat(table).contains("`" + type.name().toLowerCase(Locale.ROOT) + "`");
         }

@@ -69,14 +69,12 @@ class DataDirectoryTest {
     }
 
     @Test
-    void when_it_belongs_to_another_node_or_cluster_then_the_message_names_both() throws Exception {
+    void when_it_belongs_to_another_node_or_group_then_the_message_names_both() throws Exception {
         open().close();
         assertThat(rejection("orders", "dc2"))
-                .hasMessageEndingWith(
-                        "belongs to node 'dc1' of cluster 'orders', not to node 'dc2' of cluster 'orders'");
+                .hasMessageEndingWith("belongs to node 'dc1' of group 'orders', not to node 'dc2' of group 'orders'");
         assertThat(rejection("users", "dc1"))
-                .hasMessageEndingWith(
-                        "belongs to node 'dc1' of cluster 'orders', not to node 'dc1' of cluster 'users'");
+                .hasMessageEndingWith("belongs to node 'dc1' of group 'orders', not to node 'dc1' of group 'users'");
         assertThat(rejection("users", "dc1").exitCode()).isEqualTo(1);
         open().close();
     }

@@ -35,11 +35,12 @@ class SecurityWarningsTest {
                 Configuration.Log.DEFAULT,
                 List.of(),
                 Configuration.Topology.NONE,
+                Configuration.Hooks.NONE,
                 Configuration.Notifications.NONE));
     }
 
     @Test
-    void when_strangers_can_change_masters_then_each_warning_names_address_and_key() {
+    void when_the_configuration_is_insecure_then_each_warning_names_address_and_key() {
         assertThat(warnings("0.0.0.0:10008", null, "10.0.1.5:3000", null, null))
                 .satisfiesExactly(
                         raft -> assertThat(raft).contains("raft.listen 0.0.0.0:10008", "set raft.tls"),

@@ -23,7 +23,7 @@ class SelfCheckTest {
 
     private static final String VALID =
             """
-            cluster: orders
+            group: orders
             node: { id: dc1, data-dir: data }
             http: { listen: "127.0.0.1:3000" }
             raft:

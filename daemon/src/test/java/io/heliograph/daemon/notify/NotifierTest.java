@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NotifierTest {
 
-    private static final Status GONE = new Status(Condition.MASTER_GONE, Instant.EPOCH, null, 0, "", "", "");
+    private static final Status DEAD = new Status(Condition.DEAD_MASTER, Instant.EPOCH, null, 0, "", "", "");
 
     private static final Problem DOWN = new Problem("down", Severity.WARNING, "is down: refused", "");
 
@@ -92,8 +92,8 @@ class NotifierTest {
                 results::add);
     }
 
-    private void failOver(String alias, int number) {
-        node.masters.set(alias, HostPort.parse("127.0.0." + number + ":1"), true, 0, "");
+    private void publish(String alias, int number) {
+        node.masters.publish(alias, HostPort.parse("127.0.0." + number + ":1"), true, null, 0, "", "");
     }
 
     private void rounds(int seconds) {
@@ -105,15 +105,15 @@ class NotifierTest {
     }
 
     @Test
-    void when_masters_change_then_each_failover_is_told_once_and_in_order() {
-        failOver("a", 1);
-        failOver("a", 2);
-        failOver("b", 1);
-        failOver("b", 3);
+    void when_masters_change_then_each_change_is_sent_once_and_in_order() {
+        publish("a", 1);
+        publish("a", 2);
+        publish("b", 1);
+        publish("b", 3);
         rounds(3);
         assertThat(received).containsExactly("a 127.0.0.2:1", "b 127.0.0.3:1");
         notifier = notifier(); // of the next leader
-        failOver("a", 4);
+        publish("a", 4);
         rounds(3);
         assertThat(received).hasSize(3).endsWith("a 127.0.0.4:1");
     }
@@ -121,10 +121,10 @@ class NotifierTest {
     @Test
     void when_the_receiver_is_down_then_nothing_is_lost_and_it_is_not_called_too_often() {
         isDown = true;
-        failOver("a", 1);
-        failOver("a", 2);
+        publish("a", 1);
+        publish("a", 2);
         rounds(90);
-        failOver("a", 3);
+        publish("a", 3);
         assertThat(received).isEmpty();
         isDown = false;
         rounds(70);
@@ -132,7 +132,7 @@ class NotifierTest {
     }
 
     @Test
-    void when_one_receiver_is_down_then_the_other_hears_of_each_failover_and_nothing_is_lost() {
+    void when_one_receiver_is_down_then_the_other_gets_each_change_and_nothing_is_lost() {
         Map<Notifier.Receiver, Long> accepted = new ConcurrentHashMap<>();
         List<String> program = new ArrayList<>();
         isDown = true;
@@ -140,9 +140,9 @@ class NotifierTest {
                 notifier(accepted, event -> program.add(event.path("to").asText())), notifier(accepted, event -> {
                     throw new IOException("connection refused");
                 }));
-        failOver("a", 1);
-        failOver("a", 2);
-        failOver("a", 3);
+        publish("a", 1);
+        publish("a", 2);
+        publish("a", 3);
         both.forEach(Notifier::round);
         assertThat(program).containsExactly("127.0.0.2:1", "127.0.0.3:1");
         assertThat(node.state.machine().state().notified())
@@ -163,29 +163,31 @@ class NotifierTest {
             }
             received.add(event.path("to").asText());
         });
-        failOver("a", 1);
-        failOver("a", 2);
-        failOver("a", 3);
+        publish("a", 1);
+        publish("a", 2);
+        publish("a", 3);
         rounds(1);
         assertThat(received).containsExactly("127.0.0.3:1");
         assertThat(results).containsExactly(false, true);
     }
 
-    /** As the receivers' own documentation demands it. */
+    /** The formats of Slack, Teams and PagerDuty. */
     @Test
-    void when_a_receiver_has_a_form_of_its_own_then_it_gets_a_finished_sentence() throws Exception {
-        conditions = Map.of("a", GONE);
+    void when_a_receiver_has_its_own_format_then_the_text_is_sent_in_that_format() throws Exception {
+        conditions = Map.of("a", DEAD);
         rounds(30);
         conditions = Map.of();
         rounds(30);
-        failOver("a", 1);
-        failOver("a", 2);
+        publish("a", 1);
+        publish("a", 2);
         rounds(1);
         String sentence = events.get(0).path("text").asText();
-        assertThat(sentence).isEqualTo("a: " + GONE.message() + ". Run: " + GONE.command("a"));
+        assertThat(sentence).isEqualTo("a: " + DEAD.message() + ". Run: " + DEAD.command("a"));
         assertThat(events.get(1).path("text").asText()).isEqualTo("a: all is well again");
         assertThat(events.get(2).path("text").asText())
-                .isEqualTo("a: the master is 127.0.0.2:1 now; before, it was 127.0.0.1:1");
+                .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
+        assertThat(events.get(2).path("event").asText()).isEqualTo("master-changed");
+        assertThat(events.get(2).path("kind").asText()).isEqualTo("published");
         assertThat(Receivers.body(NotificationForm.SLACK, events.get(0), null).toString())
                 .isEqualTo("{\"text\":\"" + sentence + "\"}");
         assertThat(Receivers.body(NotificationForm.TEAMS, events.get(0), null)
@@ -205,39 +207,39 @@ class NotifierTest {
     }
 
     @Test
-    void when_a_condition_lasts_then_its_begin_and_end_are_told() {
-        conditions = Map.of("a", GONE);
+    void when_a_condition_lasts_then_its_start_and_end_are_sent() {
+        conditions = Map.of("a", DEAD);
         rounds(5);
         conditions = Map.of();
         rounds(20);
         assertThat(received).as("too short").isEmpty();
-        conditions = Map.of("a", GONE);
+        conditions = Map.of("a", DEAD);
         rounds(30);
         conditions = Map.of();
         rounds(30);
-        assertThat(received).containsExactly("a master-gone", "a none");
+        assertThat(received).containsExactly("a dead-master", "a none");
     }
 
     @Test
-    void when_a_condition_is_told_then_the_event_says_how_bad_it_is_and_which_command_helps() {
-        conditions = Map.of("a", GONE);
+    void when_a_condition_is_sent_then_the_event_has_its_severity_and_command() {
+        conditions = Map.of("a", DEAD);
         rounds(30);
         conditions = Map.of();
         rounds(30);
         assertThat(events).extracting(event -> event.path("severity").asText()).containsExactly("critical", "ok");
         assertThat(events)
                 .extracting(event -> event.path("message").asText())
-                .containsExactly(GONE.message(), "all is well again");
-        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(GONE.command("a"), "");
+                .containsExactly(DEAD.message(), "all is well again");
+        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(DEAD.command("a"), "");
     }
 
     /** A cluster can have the name of a node. */
     @Test
-    void when_a_store_is_down_then_it_is_told_beside_the_clusters() throws Exception {
-        conditions = Map.of("a", GONE);
+    void when_a_store_is_down_then_it_is_reported_separately_from_the_clusters() throws Exception {
+        conditions = Map.of("a", DEAD);
         ofNodes = Map.of(new Subject("node", "a"), DOWN);
         rounds(30);
-        assertThat(received).containsExactlyInAnyOrder("a master-gone", "a down");
+        assertThat(received).containsExactlyInAnyOrder("a dead-master", "a down");
         assertThat(events).extracting(event -> event.path("text").asText()).contains("a is down: refused");
         assertThat(events)
                 .extracting(event -> Receivers.body(NotificationForm.PAGERDUTY, event, null)
@@ -247,7 +249,7 @@ class NotifierTest {
     }
 
     @Test
-    void when_nobody_sees_a_store_then_its_problem_is_not_over() {
+    void when_a_node_is_unreachable_then_the_problem_of_its_store_is_not_resolved() {
         Subject consul = new Subject("node", "dc1/consul");
         ofNodes = Map.of(consul, DOWN);
         rounds(30);
@@ -265,20 +267,20 @@ class NotifierTest {
     }
 
     @Test
-    void when_the_leader_changes_then_the_next_one_tells_how_a_condition_went_on() {
-        conditions = Map.of("a", GONE, "b", GONE);
+    void when_the_leader_changes_then_the_next_one_reports_whether_each_condition_has_ended() {
+        conditions = Map.of("a", DEAD, "b", DEAD);
         node.log.becomeFollower("dc2");
         rounds(3);
         node.log.becomeLeader();
-        conditions = Map.of("b", GONE);
+        conditions = Map.of("b", DEAD);
         rounds(30);
-        assertThat(received).containsExactlyInAnyOrder("a none", "b master-gone");
+        assertThat(received).containsExactlyInAnyOrder("a none", "b dead-master");
     }
 
     @Test
-    void when_the_node_does_not_lead_or_a_failover_is_old_then_nothing_is_told() {
-        failOver("a", 1);
-        failOver("a", 2);
+    void when_the_node_is_a_follower_or_a_change_is_old_then_nothing_is_sent() {
+        publish("a", 1);
+        publish("a", 2);
         node.log.becomeFollower("dc2");
         rounds(3);
         clock.advance(Duration.ofHours(2));

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What happens to database clusters in practice, without a hook unless it says so. Server 0 is the published master. */
+/** Promotion detection in realistic incidents. No hook is called unless the test does so. Server 0 is the published master. */
 class AccidentTest {
 
     private static final int LONG = 30;
@@ -56,11 +56,11 @@ class AccidentTest {
         cluster.server(0).replaceBy("new", Map.of());
         cluster.server(1).restart();
         cluster.await(LONG);
-        assertThat(cluster.condition()).isEqualTo(Condition.OTHER_SERVER);
+        assertThat(cluster.condition()).isEqualTo(Condition.IDENTITY_CHANGED);
         cluster.server(1).isAlive = false;
         cluster.restartNodes(0, 1, 2);
         cluster.await(LONG);
-        assertThat(cluster.condition()).isIn(Condition.OTHER_SERVER, Condition.HISTORY_MISSING);
+        assertThat(cluster.condition()).isIn(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS);
     }
 
     @ParameterizedTest
@@ -76,7 +76,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_the_replica_of_a_pair_returns_first_and_forgot_its_source_then_it_is_not_published(Kind kind) {
+    void when_the_replica_of_a_pair_returns_first_and_lost_its_source_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.server(0).isAlive = false;
         cluster.server(1).isAlive = false;
@@ -102,7 +102,7 @@ class AccidentTest {
     @EnumSource
     void when_two_replicas_become_another_cluster_then_their_master_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
-        cluster.setUnwatched(2);
+        cluster.setUnmonitoredReplicas(2);
         cluster.await(5);
         detach(cluster.server(1));
         cluster.server(2).source = 1;
@@ -142,7 +142,7 @@ class AccidentTest {
         expectMaster(cluster, 0);
     }
 
-    /** The other databases say how many replicas the master has: none, so that it is replaced. */
+    /** MariaDB and PostgreSQL report that the master has no replicas left, so there it is replaced. */
     @ParameterizedTest
     @EnumSource(names = "MYSQL")
     void when_the_master_is_read_only_while_its_replicas_become_another_cluster_then_it_stays(Kind kind) {
@@ -193,7 +193,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_hook_names_an_old_copy_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
+    void when_a_hook_reports_an_old_copy_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.await(LONG);
         detach(cluster.server(2));
@@ -201,13 +201,13 @@ class AccidentTest {
         loseMaster(cluster);
         cluster.restartNodes(0, 1, 2);
         cluster.await(5);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         expectMaster(cluster, 0);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_hook_names_a_recent_copy_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
+    void when_a_hook_reports_a_recent_copy_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.await(LONG);
         detach(cluster.server(2));
@@ -215,21 +215,21 @@ class AccidentTest {
         loseMaster(cluster);
         cluster.restartNodes(0, 1, 2);
         cluster.await(5);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         expectMaster(cluster, 0);
     }
 
     /** Positions of PostgreSQL do not tell a copy from a promoted server. */
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_hook_names_a_copy_without_the_last_transactions_then_it_is_not_published(Kind kind) {
+    void when_a_hook_reports_a_copy_without_the_last_transactions_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.await(LONG);
         detach(cluster.server(2));
         cluster.await(15);
         cluster.server(0).isWritable = false;
         cluster.await(3);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         expectMaster(cluster, 0);
     }
 
@@ -246,14 +246,14 @@ class AccidentTest {
         cluster.server(1).starts = 51;
         cluster.server(1).timeline += kind == Kind.POSTGRESQL ? 1 : 0;
         cluster.await(5);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 0);
     }
 
-    /** MySQL has no GTIDs by default, so that nothing says what a server has. */
+    /** MySQL has no GTIDs by default, so the data of two servers cannot be compared. */
     private static ClusterHistory withoutGtids(int size) {
         ClusterHistory cluster = new ClusterHistory(Kind.MYSQL, size);
-        cluster.hasHistory = false;
+        cluster.hasGtids = false;
         return cluster;
     }
 
@@ -262,15 +262,15 @@ class AccidentTest {
         ClusterHistory cluster = withoutGtids(4);
         cluster.server(3).replaceBy("other", Map.of("other", 1_000_000L));
         cluster.await(120);
-        cluster.call(cluster.server(3));
+        cluster.reportPromotion(cluster.server(3));
         expectMaster(cluster, 0);
         loseMaster(cluster);
-        cluster.call(cluster.server(3));
+        cluster.reportPromotion(cluster.server(3));
         expectMaster(cluster, 0);
     }
 
     @Test
-    void when_a_replica_is_moved_to_another_cluster_while_the_master_restarts_then_that_is_not_published() {
+    void when_a_replica_is_repointed_to_another_cluster_while_the_master_restarts_then_that_is_not_published() {
         ClusterHistory cluster = withoutGtids(4);
         cluster.server(3).replaceBy("other", Map.of("other", 1_000_000L));
         cluster.await(120);
@@ -290,7 +290,7 @@ class AccidentTest {
         expectMaster(cluster, 0);
     }
 
-    /** Replication was repaired, and nobody read the condition. */
+    /** Replication was repaired, but the condition was never acknowledged. */
     @ParameterizedTest
     @EnumSource
     void when_the_master_lost_its_last_transactions_long_ago_then_a_new_copy_is_not_published(Kind kind) {
@@ -309,9 +309,9 @@ class AccidentTest {
         }
     }
 
-    /** MariaDB counts its binary logs from 1 when the host has another name, or when somebody has removed them. */
+    /** MariaDB numbers its binary logs from 1 again after the host is renamed, or the logs are deleted. */
     @Test
-    void when_the_master_counts_its_logs_anew_then_a_later_copy_is_not_published() {
+    void when_the_master_restarts_its_binlog_numbering_then_a_later_copy_is_not_published() {
         ClusterHistory cluster = new ClusterHistory(Kind.MARIADB, 2);
         cluster.await(LONG);
         loseMaster(cluster);
@@ -352,7 +352,7 @@ class AccidentTest {
         expectMaster(cluster, 1);
     }
 
-    /** It follows one of them, but perhaps it always has. */
+    /** The master replicates from one of them, but the nodes cannot tell since when. */
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
     void when_all_nodes_restart_while_the_master_is_read_only_and_two_others_are_not_then_it_stays(Kind kind) {
@@ -390,10 +390,10 @@ class AccidentTest {
         expectMaster(cluster, 0);
     }
 
-    /** It counts on from there, and its timeline is the old one. */
+    /** The backup reuses WAL positions, and still has the old timeline. */
     @ParameterizedTest
     @EnumSource(names = "POSTGRESQL")
-    void when_a_hook_names_a_restored_backup_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
+    void when_a_hook_reports_a_restored_backup_after_a_restart_of_all_nodes_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         Map<String, Long> backup = cluster.server(2).data();
         cluster.await(LONG);
@@ -403,14 +403,14 @@ class AccidentTest {
         loseMaster(cluster);
         cluster.restartNodes(0, 1, 2);
         cluster.await(5);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         expectMaster(cluster, 0);
     }
 
-    /** As for the reports, whose load somebody moves to the other server. */
+    /** For example, to shift the load of reporting replicas. */
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_the_replicas_of_one_of_two_writable_masters_are_moved_to_the_other_then_it_stays(Kind kind) {
+    void when_the_replicas_of_one_of_two_writable_masters_are_repointed_to_the_other_then_it_stays(Kind kind) {
         ClusterHistory cluster = withWritableReplica(kind, 1);
         cluster.server(0).source = 1;
         cluster.await(100);
@@ -422,7 +422,7 @@ class AccidentTest {
     @EnumSource(names = {"MYSQL", "MARIADB"})
     void when_a_master_with_a_source_outside_loses_some_replicas_to_another_cluster_then_it_stays(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
-        cluster.setUnwatched(1);
+        cluster.setUnmonitoredReplicas(1);
         cluster.server(0).outside = "foreign";
         cluster.await(LONG);
         detach(cluster.server(1));
@@ -430,7 +430,7 @@ class AccidentTest {
         expectMaster(cluster, 0);
     }
 
-    /** Nothing proves that it continues the old one, however long it works. */
+    /** Nothing proves that it has the old cluster's data, however long it runs. */
     @Test
     void when_another_cluster_has_had_the_addresses_for_minutes_then_its_next_master_is_not_published() {
         ClusterHistory cluster = withoutGtids(3);
@@ -447,7 +447,7 @@ class AccidentTest {
         expectMaster(cluster, 0);
     }
 
-    /** Its answers must not hide that another replica still receives from the master. */
+    /** The broken replica must not mask that another one still replicates from the master. */
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
     void when_one_replica_is_broken_and_the_master_is_hidden_then_a_detached_one_is_not_published(Kind kind) {
@@ -515,7 +515,7 @@ class AccidentTest {
     }
 
     @Test
-    void when_the_master_only_replicates_from_another_cluster_then_nobody_is_told_to_make_it_writable() {
+    void when_the_master_only_replicates_from_another_cluster_then_it_is_a_standby_cluster() {
         ClusterHistory cluster = new ClusterHistory(Kind.MARIADB, 3);
         cluster.server(0).outside = "foreign";
         cluster.server(0).isWritable = false;
@@ -532,7 +532,7 @@ class AccidentTest {
         cluster.isVirtualDown = true;
         cluster.await(LONG);
         assertThat(cluster.address()).isEqualTo(ClusterHistory.VIRTUAL);
-        assertThat(cluster.condition()).isEqualTo(Condition.MASTER_OUT_OF_SIGHT);
+        assertThat(cluster.condition()).isEqualTo(Condition.UNREACHABLE_MASTER);
         cluster.isVirtualDown = false;
         cluster.await(5);
         assertThat(cluster.condition()).isEqualTo(Condition.NONE);
@@ -541,7 +541,7 @@ class AccidentTest {
     /** The nodes still reach the server by its own address. */
     @ParameterizedTest
     @EnumSource
-    void when_a_load_balancer_is_down_while_no_replica_receives_then_the_master_is_not_gone(Kind kind) {
+    void when_a_load_balancer_is_down_while_no_replica_replicates_then_the_master_is_not_dead(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.registerVirtualAddress();
         cluster.await(LONG);
@@ -550,10 +550,10 @@ class AccidentTest {
         cluster.await(LONG);
         cluster.isVirtualDown = true;
         cluster.await(LONG);
-        assertThat(cluster.condition()).isEqualTo(Condition.MASTER_OUT_OF_SIGHT);
+        assertThat(cluster.condition()).isEqualTo(Condition.UNREACHABLE_MASTER);
     }
 
-    /** The replicas that were detached tell nothing about it any more. */
+    /** A detached replica gives no evidence about the master. */
     @ParameterizedTest
     @EnumSource
     void when_a_copy_is_detached_while_a_load_balancer_is_down_then_it_is_not_published(Kind kind) {
@@ -569,20 +569,20 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_the_replica_of_a_pair_returns_empty_then_nobody_is_told_to_publish_it(Kind kind) {
+    void when_the_replica_of_a_pair_returns_empty_then_it_is_a_stale_writable_server(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.server(0).isAlive = false;
         cluster.server(1).isAlive = false;
         cluster.await(5);
         cluster.server(1).replaceBy("new", Map.of());
         cluster.await(5);
-        assertThat(cluster.condition()).isEqualTo(Condition.WRITABLE_WITHOUT_DATA);
+        assertThat(cluster.condition()).isEqualTo(Condition.STALE_WRITABLE_SERVER);
     }
 
-    /** The hook of a former promotion is late. */
+    /** The hook call for an earlier promotion arrives late. */
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_hook_names_a_copy_after_another_replica_was_promoted_then_the_copy_is_not_published(Kind kind) {
+    void when_a_hook_reports_a_copy_after_another_replica_was_promoted_then_the_copy_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         cluster.await(LONG);
         detach(cluster.server(2));
@@ -591,7 +591,7 @@ class AccidentTest {
         cluster.await(3);
         cluster.server(1).promote(false);
         cluster.await(2);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         cluster.await(4);
         assertThat(cluster.last()).isNotEqualTo(2);
     }
@@ -609,7 +609,7 @@ class AccidentTest {
         expectMaster(cluster, 1);
     }
 
-    /** It had too little memory, for example, and was ended in the end. */
+    /** For example, it swaps until the OOM killer ends it. */
     @ParameterizedTest
     @EnumSource
     void when_the_master_hangs_before_it_dies_then_the_promoted_replica_is_published(Kind kind) {
@@ -643,7 +643,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_nobody_uses_read_only_then_the_server_is_published_that_the_old_master_follows(Kind kind) {
+    void when_read_only_is_never_set_then_the_source_of_the_old_master_is_published(Kind kind) {
         ClusterHistory cluster = withWritableReplica(kind, 1);
         cluster.server(2).isWritable = true;
         cluster.server(2).isIdle = true;
@@ -679,7 +679,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_replica_cannot_follow_the_new_master_then_that_is_published(Kind kind) {
+    void when_a_replica_cannot_replicate_from_the_new_master_then_that_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         loseMaster(cluster);
         cluster.server(1).promote(true);
@@ -690,11 +690,11 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_all_replicas_move_to_a_server_without_the_last_transactions_then_that_is_published(Kind kind) {
+    void when_all_replicas_are_repointed_to_a_server_without_the_last_transactions_then_that_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
-        cluster.server(3).isHidden = true; // nobody watches it
+        cluster.server(3).isHidden = true; // the nodes have never seen it
         cluster.restartNodes(0, 1, 2);
-        cluster.watchAgain();
+        cluster.acknowledge();
         cluster.await(LONG);
         for (int i = 1; i < 4; i++) {
             cluster.server(i).isStopped = true;
@@ -735,34 +735,35 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_one_of_two_masters_dies_and_a_hook_names_the_other_then_that_is_published(Kind kind) {
+    void when_one_of_two_masters_dies_and_a_hook_reports_the_other_then_that_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.server(0).source = 1;
         cluster.await(5);
         loseMaster(cluster);
         cluster.server(1).promote(false);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 1);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_two_masters_are_writable_and_a_hook_names_the_other_then_that_is_published(Kind kind) {
+    void when_two_masters_are_writable_and_a_hook_reports_the_other_then_that_is_published(Kind kind) {
         ClusterHistory cluster = withWritableReplica(kind, 1);
         cluster.server(0).source = 1;
         cluster.await(LONG);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 1);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_hook_names_a_promoted_replica_that_still_receives_from_the_old_master_then_it_is_published(Kind kind) {
+    void when_a_hook_reports_a_promoted_replica_that_still_replicates_from_the_old_master_then_it_is_published(
+            Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.server(0).isWritable = false;
         cluster.await(3);
         cluster.server(1).promote(false);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 1);
     }
 
@@ -782,7 +783,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_a_replica_has_been_off_for_long_then_it_does_not_prevent_a_failover(Kind kind) {
+    void when_a_replica_has_been_down_for_long_then_it_does_not_prevent_a_failover(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         cluster.server(3).isAlive = false;
         cluster.await(100);
@@ -792,10 +793,10 @@ class AccidentTest {
         expectMaster(cluster, 1);
     }
 
-    /** MySQL does not say how many replicas the old master has. */
+    /** MySQL does not report how many replicas the old master has. */
     @ParameterizedTest
     @EnumSource(names = {"MARIADB", "POSTGRESQL"})
-    void when_a_replica_is_off_for_months_then_the_others_can_replace_a_living_master(Kind kind) {
+    void when_a_replica_is_down_for_months_then_the_others_can_replace_a_reachable_master(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         cluster.server(3).isAlive = false;
         cluster.await(620);
@@ -855,7 +856,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_a_node_does_not_reach_the_replica_that_has_moved_then_the_new_master_is_published(Kind kind) {
+    void when_a_node_does_not_reach_the_repointed_replica_then_the_new_master_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         cluster.server(2).hiddenFrom.add(2);
         cluster.restartNodes(2);
@@ -869,7 +870,7 @@ class AccidentTest {
     /** MySQL replicates from an empty server without an error. */
     @ParameterizedTest
     @EnumSource(names = "MYSQL")
-    void when_a_master_still_receives_from_its_old_one_then_its_replicas_can_replace_it(Kind kind) {
+    void when_a_master_still_replicates_from_its_old_one_then_its_replicas_can_replace_it(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         loseMaster(cluster);
         cluster.server(1).promote(false);
@@ -897,7 +898,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_the_old_master_of_a_pair_names_the_new_one_but_is_not_started_then_that_is_published(Kind kind) {
+    void when_the_old_master_of_a_pair_is_repointed_but_not_started_then_that_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.server(0).isWritable = false;
         cluster.await(3);
@@ -909,7 +910,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_an_old_master_names_the_new_one_but_is_not_started_then_that_is_published(Kind kind) {
+    void when_an_old_master_is_repointed_but_not_started_then_that_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.server(2).source = 1;
         cluster.await(15);
@@ -923,12 +924,12 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_replicas_are_moved_before_a_planned_switchover_then_the_new_master_is_published(Kind kind) {
+    void when_replicas_are_repointed_before_a_planned_switchover_then_the_new_master_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.server(2).source = 1;
         cluster.await(3);
         cluster.server(0).isWritable = false;
-        // MySQL does not say how many replicas the old master has: it must stay read-only
+        // MySQL does not report how many replicas the old master has: it must stay read-only
         cluster.await(kind == Kind.MYSQL ? 6 : 3);
         cluster.server(1).promote(true);
         expectMaster(cluster, 1);
@@ -936,7 +937,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_an_old_copy_is_still_watched_then_it_does_not_prevent_a_failover(Kind kind) {
+    void when_an_old_copy_is_still_monitored_then_it_does_not_prevent_a_failover(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         detach(cluster.server(2));
         cluster.await(100);
@@ -961,7 +962,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_all_servers_restart_and_a_replica_is_promoted_and_followed_then_it_is_published(Kind kind) {
+    void when_all_servers_restart_and_a_replica_is_promoted_and_another_repointed_then_it_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.await(62);
         for (int i = 0; i < 3; i++) {
@@ -978,7 +979,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_both_servers_of_a_pair_restart_and_a_hook_names_the_replica_then_it_is_published(Kind kind) {
+    void when_both_servers_of_a_pair_restart_and_a_hook_reports_the_replica_then_it_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.await(62);
         cluster.server(0).isAlive = false;
@@ -987,13 +988,13 @@ class AccidentTest {
         cluster.server(1).restart();
         cluster.await(20);
         cluster.server(1).promote(true);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 1);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"MYSQL", "MARIADB"})
-    void when_a_replica_restarts_writable_and_a_hook_names_it_then_it_is_published(Kind kind) {
+    void when_a_replica_restarts_writable_and_a_hook_reports_it_then_it_is_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.await(62);
         cluster.server(0).isAlive = false;
@@ -1003,13 +1004,13 @@ class AccidentTest {
         cluster.server(1).isWritable = true;
         cluster.await(20);
         cluster.server(1).promote(true);
-        cluster.call(cluster.server(1));
+        cluster.reportPromotion(cluster.server(1));
         expectMaster(cluster, 1);
     }
 
     @ParameterizedTest
     @EnumSource
-    void when_a_virtual_address_moves_to_the_promoted_replica_then_it_stays_published(Kind kind) {
+    void when_a_virtual_address_is_reassigned_to_the_promoted_replica_then_it_stays_published(Kind kind) {
         for (int seconds : new int[] {0, 2, LONG}) {
             ClusterHistory cluster = new ClusterHistory(kind, 3);
             cluster.registerVirtualAddress();
@@ -1018,7 +1019,7 @@ class AccidentTest {
             cluster.server(1).promote(true);
             cluster.server(2).source = 1;
             cluster.await(seconds);
-            cluster.moveVirtualAddress(1);
+            cluster.reassignVirtualAddress(1);
             cluster.await(10);
             assertThat(cluster.address()).as("after " + seconds).isEqualTo(ClusterHistory.VIRTUAL);
             assertThat(cluster.condition()).isEqualTo(Condition.NONE);
@@ -1035,7 +1036,7 @@ class AccidentTest {
             loseMaster(cluster);
             cluster.server(1).promote(true);
             cluster.server(2).source = 1;
-            cluster.moveVirtualAddress(1);
+            cluster.reassignVirtualAddress(1);
             cluster.await(seconds);
             cluster.server(1).isAlive = false;
             cluster.await(3);
@@ -1047,10 +1048,10 @@ class AccidentTest {
         }
     }
 
-    /** Its transactions have the numbers of those that it lacks. */
+    /** The copy's own transactions reuse the sequence numbers of those that it lacks. */
     @ParameterizedTest
     @EnumSource
-    void when_a_hook_names_a_copy_that_has_written_more_than_the_master_then_it_is_not_published(Kind kind) {
+    void when_a_hook_reports_a_copy_that_has_written_more_than_the_master_then_it_is_not_published(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.await(LONG);
         detach(cluster.server(2));
@@ -1058,7 +1059,7 @@ class AccidentTest {
         cluster.server(0).isIdle = true;
         cluster.await(120);
         loseMaster(cluster);
-        cluster.call(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
         expectMaster(cluster, 0);
     }
 
@@ -1068,15 +1069,16 @@ class AccidentTest {
         ClusterHistory cluster = new ClusterHistory(kind, 3);
         cluster.registerVirtualAddress();
         cluster.await(LONG);
-        cluster.moveVirtualAddress(1);
+        cluster.reassignVirtualAddress(1);
         cluster.await(LONG);
         assertThat(cluster.address()).isEqualTo(ClusterHistory.VIRTUAL);
     }
 
-    /** It lacks what the master has written since, and nobody else can tell how much that is. */
+    /** It lacks what the master has written since, and no other server shows how much that is. */
     @ParameterizedTest
     @EnumSource
-    void when_the_replica_of_a_pair_was_stopped_for_minutes_then_a_person_decides_whether_it_is_the_master(Kind kind) {
+    void when_the_replica_of_a_pair_was_stopped_for_minutes_then_an_operator_decides_whether_it_is_the_master(
+            Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         cluster.await(LONG);
         cluster.server(1).isStopped = true;
@@ -1084,10 +1086,10 @@ class AccidentTest {
         loseMaster(cluster);
         cluster.server(1).promote(true);
         expectMaster(cluster, 0);
-        assertThat(cluster.condition()).isIn(Condition.WRITABLE_WITHOUT_PROOF, Condition.WRITABLE_WITHOUT_DATA);
+        assertThat(cluster.condition()).isIn(Condition.UNCONFIRMED_PROMOTION, Condition.STALE_WRITABLE_SERVER);
     }
 
-    /** Its new timeline proves that it was promoted. The other databases cannot tell it from one that forgot its source. */
+    /** Its new timeline proves that it was promoted. The other databases cannot tell it from one that lost its source. */
     @ParameterizedTest
     @EnumSource(names = "POSTGRESQL")
     void when_the_replica_of_a_pair_is_restarted_for_its_promotion_then_it_is_published(Kind kind) {
@@ -1103,7 +1105,7 @@ class AccidentTest {
     @ParameterizedTest
     @EnumSource
     void when_all_replicas_were_stopped_for_an_hour_then_the_promoted_one_is_published(Kind kind) {
-        for (boolean isNamed : new boolean[] {false, true}) {
+        for (boolean isReported : new boolean[] {false, true}) {
             ClusterHistory cluster = new ClusterHistory(kind, 3);
             cluster.await(LONG);
             cluster.server(0).isIdle = true;
@@ -1114,17 +1116,17 @@ class AccidentTest {
             cluster.server(1).promote(true);
             cluster.server(2).source = 1;
             cluster.server(2).isStopped = false;
-            if (isNamed) {
-                cluster.call(cluster.server(1));
+            if (isReported) {
+                cluster.reportPromotion(cluster.server(1));
             }
             expectMaster(cluster, 1);
         }
     }
 
-    /** MySQL does not say how many replicas the old master has. */
+    /** MySQL does not report how many replicas the old master has. */
     @ParameterizedTest
     @EnumSource(names = {"MARIADB", "POSTGRESQL"})
-    void when_a_replica_is_off_then_the_others_can_replace_a_living_master(Kind kind) {
+    void when_a_replica_is_down_then_the_others_can_replace_a_reachable_master(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 4);
         cluster.await(LONG);
         cluster.server(3).isAlive = false;
@@ -1173,7 +1175,7 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_a_person_has_accepted_a_backup_then_a_restart_is_no_condition(Kind kind) {
+    void when_an_operator_has_acknowledged_a_backup_then_a_restart_is_no_condition(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         Map<String, Long> backup = cluster.server(0).data();
         cluster.await(LONG);
@@ -1182,8 +1184,8 @@ class AccidentTest {
         cluster.await(10);
         cluster.server(1).rebuildFrom(cluster.server(0));
         assertThat(cluster.condition())
-                .isEqualTo(kind == Kind.POSTGRESQL ? Condition.HISTORY_MISSING : Condition.OTHER_SERVER);
-        cluster.watchAgain();
+                .isEqualTo(kind == Kind.POSTGRESQL ? Condition.MISSING_TRANSACTIONS : Condition.IDENTITY_CHANGED);
+        cluster.acknowledge();
         cluster.await(LONG);
         assertThat(cluster.condition()).isEqualTo(Condition.NONE);
         cluster.await(LONG);
@@ -1194,27 +1196,27 @@ class AccidentTest {
 
     @ParameterizedTest
     @EnumSource
-    void when_a_master_returns_without_its_last_transactions_then_its_history_is_missing(Kind kind) {
+    void when_a_master_returns_without_its_last_transactions_then_the_condition_is_missing_transactions(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
         Map<String, Long> synced = cluster.server(0).data();
         cluster.await(5);
         loseMaster(cluster);
         cluster.server(0).restartWith(synced);
         cluster.await(5);
-        assertThat(cluster.condition()).isEqualTo(Condition.HISTORY_MISSING);
+        assertThat(cluster.condition()).isEqualTo(Condition.MISSING_TRANSACTIONS);
     }
 
     @ParameterizedTest
     @EnumSource(names = "MYSQL")
-    void when_a_master_without_gtids_loses_its_volume_then_another_server_is_noticed(Kind kind) {
+    void when_a_master_without_gtids_loses_its_volume_then_its_identity_has_changed(Kind kind) {
         ClusterHistory cluster = new ClusterHistory(kind, 2);
-        cluster.hasHistory = false;
+        cluster.hasGtids = false;
         cluster.await(LONG);
         cluster.server(0).restart();
         cluster.await(5);
         assertThat(cluster.condition()).isEqualTo(Condition.NONE);
         cluster.server(0).replaceBy("new", Map.of());
         cluster.await(5);
-        assertThat(cluster.condition()).isEqualTo(Condition.OTHER_SERVER);
+        assertThat(cluster.condition()).isEqualTo(Condition.IDENTITY_CHANGED);
     }
 }

@@ -1,13 +1,14 @@
 package io.heliograph.daemon.topology;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverWishes;
+import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.topology.MasterDecision.Verdict;
-import io.heliograph.daemon.topology.Observation.State;
-import io.heliograph.db.History;
-import io.heliograph.db.Server.Source;
+import io.heliograph.daemon.topology.ProbeResult.State;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A random history of one cluster in three data centres: servers that fail, hang, return writable, empty or with old data, a failover
  * tool that works in steps and from any side of a partition, hooks that are late, wrong or missing, operators who make mistakes, and
- * nodes that observe, agree and publish.
+ * nodes that probe, agree and publish.
  *
  * <p>One tick is a second. The seed decides everything.
  */
@@ -38,8 +39,8 @@ final class ClusterHistory {
 
     private static final int CENTRES = 3;
     private static final long FRESH_MILLIS = TopologyMonitor.FRESH.toMillis();
-    /** Within this time, each replica was asked. */
-    private static final int CALM_SECONDS = 6;
+    /** Within this time, each replica has been probed. */
+    private static final int PROBE_CYCLE_SECONDS = 6;
 
     /** How long a promoted server may wait for its publication. */
     static final int SOON = 5;
@@ -59,7 +60,7 @@ final class ClusterHistory {
         POSTGRESQL
     }
 
-    /** The rules of the group. Tests replace one to see whether the histories find out. */
+    /** The rules of the group. Tests replace one to check that the simulation detects the fault. */
     static class Rules {
 
         /** Rounds in a row with the same result. */
@@ -67,26 +68,26 @@ final class ClusterHistory {
             return 2;
         }
 
-        /** Whether servers start in the same second, as after a power cut, and so at each restart. Only PostgreSQL names a more exact time. */
+        /**
+         * Whether servers start in the same second, as after a power cut, and so at each restart. Only PostgreSQL
+         * reports a more exact time.
+         */
         boolean isStartedTogether() {
             return false;
         }
 
         Optional<TopologyView> merge(
-                Collection<HostPort> servers, Collection<Map<HostPort, Observation>> reports, long freshMillis) {
+                Collection<HostPort> servers, Collection<Map<HostPort, ProbeResult>> reports, long freshMillis) {
             return TopologyView.merge(servers, reports, freshMillis, CENTRES);
         }
 
-        io.heliograph.db.Server answer(io.heliograph.db.Server answer) {
+        ServerStatus answer(ServerStatus answer) {
             return answer;
         }
 
         Verdict decide(
-                HostPort published,
-                Map<HostPort, io.heliograph.db.Server> known,
-                Set<HostPort> named,
-                TopologyView view) {
-            return MasterDecision.decide(published, known, named, view);
+                HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> reported, TopologyView view) {
+            return MasterDecision.decide(published, known, reported, view);
         }
     }
 
@@ -101,18 +102,18 @@ final class ClusterHistory {
     private record Due(int tick, Runnable action) {}
 
     /**
-     * The last answer of a server.
+     * The last probe of a server.
      *
-     * @param answer null if there was none
+     * @param answer null if the probe failed
      */
-    private record Seen(int tick, State state, io.heliograph.db.@Nullable Server answer) {
+    private record Probe(int tick, State state, @Nullable ServerStatus answer) {
 
-        boolean isLike(Seen other) {
+        boolean isLike(Probe other) {
             return state == other.state && (answer == null || answer.hasRoleOf(other.answer));
         }
 
-        Observation observation(HostPort server, ServerNames names) {
-            return answer == null ? Observation.without(state, "") : names.observe(server, answer);
+        ProbeResult probeResult(HostPort server, ServerNames names) {
+            return answer == null ? ProbeResult.without(state, "") : names.observe(server, answer);
         }
     }
 
@@ -143,7 +144,7 @@ final class ClusterHistory {
         private int run;
         /** Of MariaDB: the number of its binary log. */
         int starts = 50;
-        /** Writable, but nobody writes there. */
+        /** Writable, but receives no writes. */
         boolean isIdle;
         /** Whether its source does not accept its login. */
         boolean isRefused;
@@ -175,7 +176,7 @@ final class ClusterHistory {
         void write() {
             long count = 1L + random.nextInt(3);
             if (kind == Kind.MARIADB) {
-                // all servers count together
+                // all servers share the sequence numbers of one GTID domain
                 data.put(
                         "0-" + id,
                         count
@@ -260,7 +261,7 @@ final class ClusterHistory {
             isLost = true;
         }
 
-        /** What it has; for a backup. */
+        /** A copy of its data, as a backup. */
         Map<String, Long> data() {
             return Map.copyOf(data);
         }
@@ -279,13 +280,13 @@ final class ClusterHistory {
             timeline = other.timeline;
             if (kind != Kind.POSTGRESQL) {
                 await(2);
-                data = new TreeMap<>(other.data); // nobody writes there
+                data = new TreeMap<>(other.data); // it received no writes meanwhile
             }
             isWritable = false;
             source = other.number;
         }
 
-        /** Whether a tool or a person may name it: it lacks at most what it received too late. */
+        /** Whether a hook may report it as promoted: it lacks at most the last transactions. */
         boolean isComplete() {
             return acceptsWrites()
                     && (tick - healthyTick <= (kind == Kind.POSTGRESQL && !isLost ? 70 : 20)
@@ -293,19 +294,19 @@ final class ClusterHistory {
                             || hasDataOf(this, master(), 0));
         }
 
-        io.heliograph.db.Server answer() {
+        ServerStatus answer() {
             boolean isReceiving = isReceiving();
             int replicas = (int) IntStream.range(0, servers.length)
                             .filter(i -> servers[i].isReceiving() && servers[i].source == number)
                             .count()
-                    + (this == master() ? unwatched : 0);
+                    + (this == master() ? unmonitoredReplicas : 0);
             List<Source> sources = new ArrayList<>();
             if (source != null) {
-                boolean isNamed = kind != Kind.POSTGRESQL || isReceiving;
+                boolean isReported = kind != Kind.POSTGRESQL || isReceiving;
                 sources.add(Source.of(
                         kind == Kind.POSTGRESQL ? "" : servers[source].id,
-                        isNamed ? address(source).host() : "",
-                        isNamed ? 3306 : 0,
+                        isReported ? address(source).host() : "",
+                        isReported ? 3306 : 0,
                         isReceiving));
             }
             if (!outside.isEmpty()) {
@@ -316,8 +317,8 @@ final class ClusterHistory {
                             "run" + run,
                             kind == Kind.MARIADB ? starts : 0,
                             kind == Kind.POSTGRESQL ? timeline : 0,
-                            hasHistory ? History.upTo(needed()) : History.NONE,
-                            hasHistory ? History.upTo(Map.copyOf(data)) : History.NONE,
+                            hasGtids ? GtidSet.upTo(needed()) : GtidSet.NONE,
+                            hasGtids ? GtidSet.upTo(Map.copyOf(data)) : GtidSet.NONE,
                             source != null && !isReceiving && !isStopped ? "" : "" + received,
                             kind == Kind.MYSQL ? -1 : replicas))
                     .with(isWritable && (kind != Kind.POSTGRESQL || source == null), sources);
@@ -333,11 +334,11 @@ final class ClusterHistory {
     private final Kind kind;
     private int runs;
     private final Server[] servers;
-    /** Replicas of the master that nobody watches. */
-    private int unwatched;
-    /** Whether the servers number their transactions. */
-    boolean hasHistory = true;
-    /** When a server has answered differently last. */
+    /** Replicas of the master that are not monitored. */
+    private int unmonitoredReplicas;
+    /** Whether the servers use GTIDs. */
+    boolean hasGtids = true;
+    /** When a probe result last changed. */
     private int changedTick;
 
     private final Set<Set<Integer>> databaseCuts = new HashSet<>();
@@ -355,30 +356,30 @@ final class ClusterHistory {
 
     /** The server that the virtual address leads to; null if there is no such address. */
     private @Nullable Integer virtual;
-    /** Whether nobody reaches the virtual address. */
+    /** Whether the virtual address is unreachable. */
     boolean isVirtualDown;
-    /** For so long, the virtual address has led to the master, and another one is published. */
+    /** How long the virtual address has led to the master while another address is published. */
     private int unusedTicks;
-    /** Whether that lasted. */
+    /** Whether that lasted too long. */
     private boolean isLeftNeedlessly;
 
-    private final List<Map<HostPort, Seen>> seen = IntStream.range(0, CENTRES)
-            .mapToObj(i -> (Map<HostPort, Seen>) new HashMap<HostPort, Seen>())
+    private final List<Map<HostPort, Probe>> probes = IntStream.range(0, CENTRES)
+            .mapToObj(i -> (Map<HostPort, Probe>) new HashMap<HostPort, Probe>())
             .toList();
-    /** Who has answered last at each address, by node. */
-    private final List<Map<HostPort, io.heliograph.db.Server>> answered = IntStream.range(0, CENTRES)
-            .mapToObj(i -> (Map<HostPort, io.heliograph.db.Server>) new HashMap<HostPort, io.heliograph.db.Server>())
+    /** The status last seen at each address, by node. */
+    private final List<Map<HostPort, ServerStatus>> lastStatus = IntStream.range(0, CENTRES)
+            .mapToObj(i -> (Map<HostPort, ServerStatus>) new HashMap<HostPort, ServerStatus>())
             .toList();
 
-    private final Past.Memory[] memories = new Past.Memory[CENTRES];
-    /** Until when a node's observer stands still. */
-    private final int[] stuckUntil = new int[CENTRES];
+    private final ServerHistory.Tracker[] trackers = new ServerHistory.Tracker[CENTRES];
+    /** Until when a node's prober is stalled. */
+    private final int[] stalledUntil = new int[CENTRES];
 
     private final List<Due> due = new ArrayList<>();
-    /** What the log says, as in {@link TopologyMonitor}. */
-    private Map<HostPort, io.heliograph.db.Server> known = Map.of(address(0), io.heliograph.db.Server.UNKNOWN);
+    /** The members in the Raft log, as in {@link TopologyMonitor}. */
+    private Map<HostPort, ServerStatus> known = Map.of(address(0), ServerStatus.UNKNOWN);
     /** Calls of hooks, with the time until which they count. */
-    private final Map<HostPort, Integer> named = new HashMap<>();
+    private final Map<HostPort, Integer> reported = new HashMap<>();
 
     private Verdict verdict = Verdict.keep(Condition.NONE);
     private boolean isDead;
@@ -416,24 +417,24 @@ final class ClusterHistory {
             servers[i] = new Server(i);
         }
         for (int i = 0; i < CENTRES; i++) {
-            memories[i] = new Past.Memory();
+            trackers[i] = new ServerHistory.Tracker();
         }
     }
 
-    /** Registers the master by an address that leads to it. Its own address is not watched. */
+    /** Registers the master by an address that leads to it. Its own address is not monitored. */
     void registerVirtualAddress() {
         virtual = last();
         address = VIRTUAL;
-        watchAgain();
+        acknowledge();
     }
 
     /** As a failover tool or a load balancer does after a promotion. */
-    void moveVirtualAddress(int server) {
+    void reassignVirtualAddress(int server) {
         virtual = server;
         isVirtualDown = false;
     }
 
-    private List<HostPort> watched() {
+    private List<HostPort> monitored() {
         return Stream.concat(
                         Stream.ofNullable(virtual == null ? null : VIRTUAL),
                         Stream.of(servers)
@@ -457,18 +458,21 @@ final class ClusterHistory {
                 new Master(address, "", ""),
                 Revision.NONE,
                 0,
-                new Watch(kind == Kind.POSTGRESQL ? Watch.Kind.POSTGRESQL : Watch.Kind.MYSQL, watched(), List.of()),
+                new Monitoring(
+                        kind == Kind.POSTGRESQL ? Monitoring.Kind.POSTGRESQL : Monitoring.Kind.MYSQL,
+                        monitored(),
+                        List.of()),
                 FailoverPolicy.NONE,
                 null,
-                FailoverWishes.NONE);
+                FailoverRestrictions.NONE);
     }
 
     Server server(int number) {
         return servers[number];
     }
 
-    void setUnwatched(int replicas) {
-        unwatched = replicas;
+    void setUnmonitoredReplicas(int replicas) {
+        unmonitoredReplicas = replicas;
     }
 
     void await(int seconds) {
@@ -508,15 +512,15 @@ final class ClusterHistory {
 
     private void failOver(boolean isPlanned) {
         Server old = master();
-        int eye = random.nextInt(CENTRES);
+        int toolCentre = random.nextInt(CENTRES);
         List<Server> replicas = new ArrayList<>();
         for (Server each : servers) {
             boolean isReplica = each.source != null && each.source == old.number && !each.isWritable;
-            if (each != old && reaches(eye, each) && isReplica && (old.isLost || hasDataOf(each, old, 19))) {
+            if (each != old && reaches(toolCentre, each) && isReplica && (old.isLost || hasDataOf(each, old, 19))) {
                 replicas.add(each);
             }
         }
-        if (replicas.isEmpty() || (isPlanned && !reaches(eye, old))) {
+        if (replicas.isEmpty() || (isPlanned && !reaches(toolCentre, old))) {
             return;
         }
         Server next = replicas.get(random.nextInt(replicas.size()));
@@ -528,7 +532,7 @@ final class ClusterHistory {
         for (Server each : servers) {
             if (each != old && each != next) {
                 later(at + random.nextInt(4), () -> {
-                    if (reaches(eye, each) && each.source != null && each.source == old.number) {
+                    if (reaches(toolCentre, each) && each.source != null && each.source == old.number) {
                         each.source = next.number;
                         each.isStopped = false;
                     }
@@ -549,12 +553,12 @@ final class ClusterHistory {
             promoted.add(new Promotion(next.number, tick));
         });
         if (virtual != null) {
-            later(at + special.nextInt(8), () -> moveVirtualAddress(master().number));
+            later(at + special.nextInt(8), () -> reassignVirtualAddress(master().number));
         }
         boolean isFenced = isPlanned || random.nextDouble() < 0.7;
         boolean isAttached = isPlanned || random.nextDouble() < 0.7;
         later(at + random.nextInt(4), () -> {
-            if (reaches(eye, old) && isFenced && master() == next) {
+            if (reaches(toolCentre, old) && isFenced && master() == next) {
                 old.isWritable = false;
                 if (isAttached) {
                     rebuild(old, next);
@@ -563,13 +567,13 @@ final class ClusterHistory {
         });
         if (random.nextDouble() < 0.6) {
             int delay = random.nextDouble() < 0.1 ? 5 + random.nextInt(60) : random.nextInt(4);
-            later(at + 1 + delay, () -> call(next));
+            later(at + 1 + delay, () -> reportPromotion(next));
         }
         busyUntil = at + 5;
     }
 
     /**
-     * Whether a server can replace another one. A tool chooses no replica that has been off for long.
+     * Whether a server can replace another one. A tool chooses no replica that has been down for long.
      *
      * @param most transactions that it may lack
      */
@@ -588,16 +592,16 @@ final class ClusterHistory {
         replica.timeline = source.timeline;
     }
 
-    /** A hook names the server. */
-    void call(Server server) {
-        named.put(address(server.number), tick + 4);
+    /** A hook reports the server as promoted. */
+    void reportPromotion(Server server) {
+        reported.put(address(server.number), tick + 4);
     }
 
     /** While the published master is down, and in the seconds before, operators make a replica writable only to promote it. */
     private boolean isHealthy() {
         Server master = servers[last()];
         return tick > Math.max(busyUntil, replacedUntil + 10)
-                && due.stream().noneMatch(each -> each.tick() <= tick + CALM_SECONDS)
+                && due.stream().noneMatch(each -> each.tick() <= tick + PROBE_CYCLE_SECONDS)
                 && master.acceptsWrites()
                 && !master.isLost
                 && IntStream.range(0, CENTRES)
@@ -613,7 +617,7 @@ final class ClusterHistory {
         switch (random.nextInt(14)) {
             case 0 -> {
                 if (server != master && server.isUp() && isHealthy()) {
-                    server.promote(true); // a copy for tests, still among the watched servers
+                    server.promote(true); // a copy for tests, still among the monitored servers
                     detachedTick = tick;
                 }
             }
@@ -629,12 +633,12 @@ final class ClusterHistory {
             }
             case 3 -> {
                 server.isAlive = false;
-                boolean isForgetful = random.nextDouble() < 0.2 && kind != Kind.POSTGRESQL;
+                boolean losesSource = random.nextDouble() < 0.2 && kind != Kind.POSTGRESQL;
                 boolean isWritable = random.nextDouble() < 0.5;
                 later(end, () -> {
                     server.restart();
                     server.isWritable = isWritable || (server == master() && server.source == null);
-                    server.source = isForgetful ? null : server.source;
+                    server.source = losesSource ? null : server.source;
                 });
             }
             case 4 -> {
@@ -644,7 +648,7 @@ final class ClusterHistory {
             case 5 -> cut(end, true, false);
             case 6 -> cut(end, false, true);
             case 7 -> cut(end, true, true);
-            case 8 -> stuckUntil[random.nextInt(CENTRES)] = end;
+            case 8 -> stalledUntil[random.nextInt(CENTRES)] = end;
             case 9 -> { // its volume is lost
                 server.isAlive = false;
                 later(end, () -> server.replaceBy("new" + runs, Map.of()));
@@ -663,11 +667,11 @@ final class ClusterHistory {
                     }
                 }
             }
-            default -> call(server);
+            default -> reportPromotion(server);
         }
     }
 
-    /** What happens in some histories only: the others stay as they are if this changes. */
+    /** Faults with their own random source, so that changing them leaves the other seeds unchanged. */
     private void disturbSpecially() {
         Server master = master();
         int end = tick + 2 + special.nextInt(80);
@@ -679,12 +683,12 @@ final class ClusterHistory {
             // a server of another cluster, which has the identifier of one of this cluster
             String id = kind == Kind.MARIADB ? servers[special.nextInt(servers.length)].id : "foreign";
             server.outside = id;
-            boolean isMoved = server != master && special.nextBoolean();
+            boolean isRepointed = server != master && special.nextBoolean();
             Integer source = server.source;
-            server.source = isMoved ? null : source;
+            server.source = isRepointed ? null : source;
             later(end, () -> {
                 server.outside = "";
-                server.source = isMoved && server.source == null && !server.isWritable ? source : server.source;
+                server.source = isRepointed && server.source == null && !server.isWritable ? source : server.source;
             });
         } else if (seed % 5 == 2 && special.nextBoolean()) {
             server.isAlive = false;
@@ -700,7 +704,7 @@ final class ClusterHistory {
         }
     }
 
-    /** All servers are off; those of another cluster start at their addresses. */
+    /** All servers go down; those of another cluster start at their addresses. */
     private void startOthers(int end) {
         // the nodes need a moment to know the servers of a new master
         if (tick > 170
@@ -755,21 +759,21 @@ final class ClusterHistory {
 
     // ---- Heliograph
 
-    private void observe() {
+    private void probeAll() {
         for (int node = 0; node < CENTRES; node++) {
-            if (stuckUntil[node] > tick) {
+            if (stalledUntil[node] > tick) {
                 continue;
             }
             for (Server server : servers) {
                 if (random.nextDouble() < 0.15
-                        || (isCalm() && server.number != last() && (tick + server.number) % 5 != 0)) {
-                    continue; // slow: the last answer stays
+                        || (isStable() && server.number != last() && (tick + server.number) % 5 != 0)) {
+                    continue; // slow: the last result stays
                 }
-                ask(node, address(server.number), reaches(node, server) ? server : null);
+                probe(node, address(server.number), reaches(node, server) ? server : null);
             }
             if (virtual != null && special.nextDouble() < 0.85) {
                 Server behind = servers[virtual];
-                ask(node, VIRTUAL, !isVirtualDown && reaches(node, behind) ? behind : null);
+                probe(node, VIRTUAL, !isVirtualDown && reaches(node, behind) ? behind : null);
             }
         }
     }
@@ -777,49 +781,49 @@ final class ClusterHistory {
     /**
      * @param server null if it does not respond
      */
-    private void ask(int node, HostPort asked, @Nullable Server server) {
-        Seen now = new Seen(tick, State.GONE, null);
+    private void probe(int node, HostPort target, @Nullable Server server) {
+        Probe now = new Probe(tick, State.UNREACHABLE, null);
         if (server != null) {
-            boolean isUnclear = random.nextDouble() < 0.01 && busyUntil < Integer.MAX_VALUE;
-            now = isUnclear ? new Seen(tick, State.UNCLEAR, null) : new Seen(tick, State.SEEN, server.answer());
+            boolean isFailed = random.nextDouble() < 0.01 && busyUntil < Integer.MAX_VALUE;
+            now = isFailed ? new Probe(tick, State.FAILED, null) : new Probe(tick, State.REACHABLE, server.answer());
         }
         if (now.answer() != null) {
-            answered.get(node).put(asked, now.answer());
+            lastStatus.get(node).put(target, now.answer());
         }
-        Seen before = seen.get(node).put(asked, now);
+        Probe before = probes.get(node).put(target, now);
         if (before == null || !before.isLike(now)) {
             changedTick = tick;
         }
-        memories[node].add(asked, now.observation(asked, names(node)), known, tick * 1_000_000_000L);
+        trackers[node].add(target, now.probeResult(target, names(node)), known, tick * 1_000_000_000L);
     }
 
-    /** Who the addresses lead to, as one node knows it. */
+    /** One node's mapping of addresses to servers. */
     private ServerNames names(int node) {
         return new ServerNames(
                 cluster(),
-                address -> answered.get(node).getOrDefault(address, io.heliograph.db.Server.UNKNOWN),
-                address -> seen.get(node).containsKey(address)
-                        && seen.get(node).get(address).state() == State.GONE,
+                address -> lastStatus.get(node).getOrDefault(address, ServerStatus.UNKNOWN),
+                address -> probes.get(node).containsKey(address)
+                        && probes.get(node).get(address).state() == State.UNREACHABLE,
                 (server, host) -> server.host().equals(host));
     }
 
-    /** Then replicas are asked less often. */
-    private boolean isCalm() {
+    /** In a stable cluster, replicas are probed less often. */
+    private boolean isStable() {
         return tick - changedTick > 40;
     }
 
     /** The nodes are restarted and forget everything that is not in the log. */
     void restartNodes(int... nodes) {
         for (int node : nodes) {
-            memories[node] = new Past.Memory();
-            seen.get(node).clear();
-            answered.get(node).clear();
+            trackers[node] = new ServerHistory.Tracker();
+            probes.get(node).clear();
+            lastStatus.get(node).clear();
         }
     }
 
-    /** A person accepts the data of the master. */
-    void watchAgain() {
-        known = Map.of(address, io.heliograph.db.Server.UNKNOWN);
+    /** An operator acknowledges the data of the master. */
+    void acknowledge() {
+        known = Map.of(address, ServerStatus.UNKNOWN);
     }
 
     /** The address that applications get. */
@@ -833,7 +837,7 @@ final class ClusterHistory {
 
     private void publish() {
         int start = random.nextInt(CENTRES);
-        List<HostPort> all = cluster().watchOrNull().servers();
+        List<HostPort> all = cluster().monitoringOrNull().servers();
         for (int i = 0; i < CENTRES; i++) {
             int leader = (start + i) % CENTRES;
             List<Integer> peers = IntStream.range(0, CENTRES)
@@ -848,17 +852,17 @@ final class ClusterHistory {
         }
     }
 
-    private Map<HostPort, Observation> report(int node) {
-        Map<HostPort, Observation> report = new HashMap<>();
+    private Map<HostPort, ProbeResult> report(int node) {
+        Map<HostPort, ProbeResult> report = new HashMap<>();
         ServerNames names = names(node);
-        seen.get(node).forEach((server, last) -> {
+        probes.get(node).forEach((server, last) -> {
             // others only if they answer
-            if (last.answer() != null || cluster().watchOrNull().servers().contains(server)) {
+            if (last.answer() != null || cluster().monitoringOrNull().servers().contains(server)) {
                 report.put(
                         server,
-                        last.observation(server, names)
+                        last.probeResult(server, names)
                                 .withAge(1_000L * (tick - last.tick()))
-                                .with(memories[node].of(server, tick * 1_000_000_000L)));
+                                .with(trackers[node].of(server, tick * 1_000_000_000L)));
             }
         });
         return report;
@@ -866,12 +870,12 @@ final class ClusterHistory {
 
     private void decide(TopologyView view) {
         HostPort before = address;
-        named.values().removeIf(until -> until < tick);
-        Set<HostPort> called = named.keySet().stream()
+        reported.values().removeIf(until -> until < tick);
+        Set<HostPort> called = reported.keySet().stream()
                 .map(server -> view.aliases().getOrDefault(server, server))
                 .filter(server -> !server.equals(before))
                 .collect(Collectors.toSet());
-        Map<HostPort, io.heliograph.db.Server> now = MasterDecision.nextKnown(before, known, view);
+        Map<HostPort, ServerStatus> now = MasterDecision.nextKnown(before, known, view);
         HostPort proposed = verdict.masterOrNull();
         boolean wasDead = isDead;
         isDead = MasterDecision.isDead(before, now, view);
@@ -886,7 +890,8 @@ final class ClusterHistory {
         boolean isAccepted = verdict.masterOrNull() == null
                 && view.get(address).server().run().equals("run" + servers[last()].run)
                 && view.get(address).server().id().equals(servers[last()].id)
-                && !Set.of(Condition.OTHER_SERVER, Condition.HISTORY_MISSING).contains(verdict.condition());
+                && !Set.of(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS)
+                        .contains(verdict.condition());
         if (isAccepted && published.get(published.size() - 1) != last()) {
             published.add(last()); // the virtual address leads to another server, which counts as the master
         }
@@ -903,17 +908,17 @@ final class ClusterHistory {
             address = next;
             publishedTick = tick;
             if (isCalled && servers[number(next)] != master()) {
-                promoted.add(new Promotion(number(next), tick)); // by whoever named it
+                promoted.add(new Promotion(number(next), tick)); // by the caller of the hook
             }
-            known = Map.of(next, io.heliograph.db.Server.UNKNOWN);
+            known = Map.of(next, ServerStatus.UNKNOWN);
             verdict = Verdict.keep(Condition.NONE);
         }
     }
 
-    private void log(Map<HostPort, io.heliograph.db.Server> next) {
+    private void log(Map<HostPort, ServerStatus> next) {
         known = new HashMap<>(next);
-        known.replaceAll((address, server) -> io.heliograph.db.Server.of(
-                "", server.run(), server.starts(), server.timeline(), server.position(), History.NONE));
+        known.replaceAll((address, server) ->
+                ServerStatus.of("", server.run(), server.starts(), server.timeline(), server.position(), GtidSet.NONE));
     }
 
     // ---- time
@@ -929,7 +934,9 @@ final class ClusterHistory {
         due.removeAll(now);
         now.forEach(each -> each.action().run());
         // a master that dies before the nodes have seen that a copy was detached looks as if that was promoted
-        if (isDisturbed && tick > Math.max(detachedTick + CALM_SECONDS, replacedUntil) && random.nextDouble() < 0.06) {
+        if (isDisturbed
+                && tick > Math.max(detachedTick + PROBE_CYCLE_SECONDS, replacedUntil)
+                && random.nextDouble() < 0.06) {
             disturb();
         }
         if (isDisturbed && special.nextDouble() < 0.01) {
@@ -952,7 +959,7 @@ final class ClusterHistory {
             }
             each.replicate();
         }
-        observe();
+        probeAll();
         publish();
         checkVirtualAddress();
         measure();
@@ -1003,7 +1010,7 @@ final class ClusterHistory {
                 || kind == Kind.POSTGRESQL
                 || !Stream.of(servers).allMatch(each -> hasDataOf(master, each, 0));
         if (virtual != null) {
-            moveVirtualAddress(master.number);
+            reassignVirtualAddress(master.number);
         }
         for (Server each : servers) {
             each.isAlive = true;
@@ -1018,15 +1025,15 @@ final class ClusterHistory {
             }
         }
         for (int node = 0; node < CENTRES; node++) {
-            stuckUntil[node] = 0;
+            stalledUntil[node] = 0;
         }
         for (int i = 0; i < 12; i++) {
             tick(false);
         }
-        // a person decides about data
-        if (Set.of(Condition.OTHER_SERVER, Condition.HISTORY_MISSING).contains(verdict.condition())
+        // an operator decides which data to keep
+        if (Set.of(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS).contains(verdict.condition())
                 || (isBehind
-                        && Set.of(Condition.WRITABLE_WITHOUT_PROOF, Condition.WRITABLE_WITHOUT_DATA)
+                        && Set.of(Condition.UNCONFIRMED_PROMOTION, Condition.STALE_WRITABLE_SERVER)
                                 .contains(verdict.condition()))) {
             published.add(master.number);
             address = virtual == null ? address(master.number) : VIRTUAL;
@@ -1034,7 +1041,7 @@ final class ClusterHistory {
         return this;
     }
 
-    /** Whether a server was published that nobody had promoted, or an older master after a newer one. */
+    /** Whether a server was published that was never promoted, or an older master after a newer one. */
     boolean isWrong() {
         if (isLeftNeedlessly) {
             return true;

@@ -3,10 +3,10 @@ package io.heliograph.daemon.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.topology.MasterDecision.Verdict;
-import io.heliograph.daemon.topology.Observation.State;
-import io.heliograph.db.History;
-import io.heliograph.db.Server;
-import io.heliograph.db.Server.Source;
+import io.heliograph.daemon.topology.ProbeResult.State;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,25 +20,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each row of the table in {@code docs/topology.md}. The test writes the table. */
+/** Each row of the table in {@code docs/reference/topology.md}. The test writes the table. */
 class DecisionTableTest {
 
-    private static final Path PAGE = Path.of("../docs/topology.md");
+    private static final Path PAGE = Path.of("../docs/reference/topology.md");
     private static final String START = "| observed |";
     private static final HostPort MASTER = server('1');
 
     /**
      * A row. The published master is 1; the others were its replicas.
      *
-     * @param servers for each server its number, {@code W} for writable, {@code r} for read-only, {@code x} for gone or {@code ?}
-     *     for unclear, then {@code <} and its source, {@code +} if it receives, and {@code *} if it has just moved there. A writable
+     * @param servers for each server its number, {@code W} for writable, {@code r} for read-only, {@code x} for unreachable or {@code ?}
+     *     for a failed probe, then {@code <} and its source, {@code +} if it replicates, and {@code *} if it was just repointed. A writable
      *     server was promoted after the master had stopped, unless {@code c} says that it was a copy before, or {@code n} that it was
-     *     restarted. {@code e} is a restarted server with other data, {@code o} one without any, {@code u} a master with other replicas, and
+     *     restarted. {@code e} is a restarted server with other data, {@code o} one without any, {@code u} a master
+     * with other replicas, and
      *     {@code l} one that accepts writes again since this moment
-     * @param named the server that a tool names; 0 for none
+     * @param reported the server that a hook reports as promoted; 0 for none
      * @param master the published master afterwards
      */
-    private record Row(String observed, String servers, int named, int master, Condition condition) {
+    private record Row(String observed, String servers, int reported, int master, Condition condition) {
         Row(String observed, String servers, int master, Condition condition) {
             this(observed, servers, 0, master, condition);
         }
@@ -52,66 +53,71 @@ class DecisionTableTest {
     static List<Row> rows() {
         return List.of(
                 new Row("The master is writable and has replicas.", "1W 2r<1+ 3r<1+", 1, Condition.NONE),
-                new Row("The master is dead.", "1x 2r<1 3r<1", 1, Condition.MASTER_GONE),
+                new Row("The master is dead.", "1x 2r<1 3r<1", 1, Condition.DEAD_MASTER),
                 new Row(
-                        "Dead master: a replica was promoted, and another moved to it.",
+                        "Dead master: a replica was promoted, and another was repointed to it.",
                         "1x 2W 3r<2+* 4r<1",
                         2,
                         Condition.NONE),
                 new Row("Dead master: the only healthy replica was promoted.", "1x 2W 3r<2+ 4x", 2, Condition.NONE),
-                new Row("Dead master: another replica names the promoted one.", "1x 2W 3r<2", 2, Condition.NONE),
                 new Row(
-                        "Dead master: another replica still names it.",
+                        "Dead master: another replica has the promoted one as its source.",
+                        "1x 2W 3r<2",
+                        2,
+                        Condition.NONE),
+                new Row(
+                        "Dead master: another replica still has it as its source.",
                         "1x 2W 3r<1",
                         1,
-                        Condition.WRITABLE_WITHOUT_PROOF),
-                new Row("Dead master: two replicas were promoted.", "1x 2W 3W", 1, Condition.WRITABLE_WITHOUT_PROOF),
-                new Row("Dead master: a copy was detached before.", "1x 2Wc", 1, Condition.WRITABLE_WITHOUT_PROOF),
-                new Row(
-                        "Dead master: a replica was restarted writable.",
-                        "1x 2Wn",
-                        1,
-                        Condition.WRITABLE_WITHOUT_PROOF),
+                        Condition.UNCONFIRMED_PROMOTION),
+                new Row("Dead master: two replicas were promoted.", "1x 2W 3W", 1, Condition.UNCONFIRMED_PROMOTION),
+                new Row("Dead master: a copy was detached before.", "1x 2Wc", 1, Condition.UNCONFIRMED_PROMOTION),
+                new Row("Dead master: a replica was restarted writable.", "1x 2Wn", 1, Condition.UNCONFIRMED_PROMOTION),
                 new Row("The master replicates from a promoted replica.", "1r<2+* 2W 3r<1+", 2, Condition.NONE),
                 new Row(
-                        "All replicas have left a living master (not MySQL).",
+                        "All replicas of a reachable master were promoted or repointed (not MySQL).",
                         "1W 2W 3r<2+*",
                         2,
-                        Condition.SECOND_WRITABLE),
-                new Row("Only the watched replicas have left.", "1Wu 2W 3r<2+*", 1, Condition.SECOND_WRITABLE),
+                        Condition.SPLIT_BRAIN),
+                new Row("The same, but an unmonitored replica remains.", "1Wu 2W 3r<2+*", 1, Condition.SPLIT_BRAIN),
                 new Row(
                         "A replica was detached, alone or with its replicas.",
                         "1W 2Wc 3r<2+ 4r<1+",
                         1,
-                        Condition.SECOND_WRITABLE),
-                new Row("The same, with a read-only master.", "1r 2W 3r<2+ 4r<1+", 1, Condition.WRITABLE_WITHOUT_PROOF),
-                new Row("Only replicas reach the master.", "1x 2r<1+ 3r<1+", 1, Condition.MASTER_OUT_OF_SIGHT),
-                new Row("The master responds with an error.", "1? 2r<1 3W", 1, Condition.MASTER_UNCLEAR),
+                        Condition.SPLIT_BRAIN),
+                new Row("The same, with a read-only master.", "1r 2W 3r<2+ 4r<1+", 1, Condition.UNCONFIRMED_PROMOTION),
+                new Row("Only replicas reach the master.", "1x 2r<1+ 3r<1+", 1, Condition.UNREACHABLE_MASTER),
+                new Row("The master responds with an error.", "1? 2r<1 3W", 1, Condition.MASTER_PROBE_FAILED),
                 new Row("All servers are read-only.", "1r 2r<1+ 3r<1+", 1, Condition.MASTER_READ_ONLY),
-                new Row("Another or an empty server has the address.", "1We 2r<1 3r<1", 1, Condition.OTHER_SERVER),
-                new Row("Nobody watches the published master.", "2r<1+ 3r<1+", 1, Condition.MASTER_NOT_WATCHED),
+                new Row("Another or an empty server has the address.", "1We 2r<1 3r<1", 1, Condition.IDENTITY_CHANGED),
+                new Row("The published master is not monitored.", "2r<1+ 3r<1+", 1, Condition.MASTER_UNMONITORED),
                 new Row(
-                        "All servers have moved to one that nobody watches.",
+                        "All servers were repointed to an unmonitored one.",
                         "1r<9+* 2r<9+* 3r<9+*",
                         1,
                         Condition.MASTER_READ_ONLY),
-                new Row("No replica receives.", "1W 2r<1 3r<1", 1, Condition.NO_REPLICA),
+                new Row("No replica is replicating.", "1W 2r<1 3r<1", 1, Condition.NO_REPLICA),
                 new Row("A replica is writable.", "1W 2W<1+ 3r<1+", 1, Condition.WRITABLE_REPLICA),
-                new Row("A replica responds with an error.", "1W 2r<1+ 3?", 1, Condition.REPLICA_UNCLEAR),
-                new Row("A tool names a promoted server.", "1W 2W<1 3r<1", 2, 2, Condition.SECOND_WRITABLE),
-                new Row("A tool names a server without the data.", "1x 2We 3r<1", 2, 1, Condition.HISTORY_MISSING));
+                new Row("A replica responds with an error.", "1W 2r<1+ 3?", 1, Condition.REPLICA_PROBE_FAILED),
+                new Row("A hook reports a promoted server.", "1W 2W<1 3r<1", 2, 2, Condition.SPLIT_BRAIN),
+                new Row(
+                        "A hook reports a server without the data.",
+                        "1x 2We 3r<1",
+                        2,
+                        1,
+                        Condition.MISSING_TRANSACTIONS));
     }
 
     private static HostPort server(char number) {
         return new HostPort("db" + number, 3306);
     }
 
-    private static Server facts(String run, String position, int replicas) {
+    private static ServerStatus status(String run, String position, int replicas) {
         return TestServers.server("id", run, position, replicas);
     }
 
     private static TopologyView view(String servers) {
-        Map<HostPort, Observation> all = new HashMap<>();
+        Map<HostPort, ProbeResult> all = new HashMap<>();
         boolean isAlive = servers.startsWith("1W") && !servers.startsWith("1Wl");
         for (String text : servers.split(" ")) {
             int source = text.indexOf('<');
@@ -121,34 +127,34 @@ class DecisionTableTest {
             boolean isEmpty = text.contains("o");
             boolean isOther = text.contains("e");
             String run = "run " + text.charAt(0);
-            Server had = facts(run, "origin:1-9", 0);
-            Server facts = facts(
+            ServerStatus had = status(run, "origin:1-9", 0);
+            ServerStatus status = status(
                     text.contains("n") || isOther || isEmpty ? "second " + run : run,
                     isEmpty ? "" : isOther ? "other:1-2" : "origin:1-9",
                     text.contains("u") ? 1 : 0);
-            Observation observation =
+            ProbeResult probeResult =
                     switch (text.charAt(1)) {
-                        case 'x' -> Observation.without(State.GONE, "");
-                        case '?' -> Observation.without(State.UNCLEAR, "");
-                        default -> Observation.seen(
+                        case 'x' -> ProbeResult.without(State.UNREACHABLE, "");
+                        case '?' -> ProbeResult.without(State.FAILED, "");
+                        default -> ProbeResult.reachable(
                                         isWritable,
                                         source < 0 ? null : server(text.charAt(source + 1)),
                                         text.contains("+"))
-                                .with(facts);
+                                .with(status);
                     };
             long stopped = isAlive ? 0 : 9_000;
             long left = isCopy ? 30_000 : isWritable ? 5_000 : 0;
             all.put(
                     server(text.charAt(0)),
-                    observation.with(new Past(
-                            isMaster ? had : Server.UNKNOWN,
-                            isMaster ? Server.UNKNOWN : had,
-                            isMaster ? stopped : Past.NEVER,
-                            Past.NEVER,
-                            isMaster ? Past.NEVER : text.contains("+") ? 0 : Math.max(left, stopped),
-                            text.contains("*") ? 2_000 : Past.NEVER,
+                    probeResult.with(new ServerHistory(
+                            isMaster ? had : ServerStatus.UNKNOWN,
+                            isMaster ? ServerStatus.UNKNOWN : had,
+                            isMaster ? stopped : ServerHistory.NEVER,
+                            ServerHistory.NEVER,
+                            isMaster ? ServerHistory.NEVER : text.contains("+") ? 0 : Math.max(left, stopped),
+                            text.contains("*") ? 2_000 : ServerHistory.NEVER,
                             MASTER,
-                            isWritable && !isMaster ? left - 1_000 : Past.NEVER,
+                            isWritable && !isMaster ? left - 1_000 : ServerHistory.NEVER,
                             isWritable,
                             null,
                             false)));
@@ -156,50 +162,52 @@ class DecisionTableTest {
         return new TopologyView(all, new HashSet<>(all.keySet()), Map.of());
     }
 
-    private static Verdict decide(String servers, int named) {
-        return decide(servers, named, 0);
+    private static Verdict decide(String servers, int reported) {
+        return decide(servers, reported, 0);
     }
 
-    private static Verdict decide(String servers, int named, int unknown) {
-        Map<HostPort, Server> known = new HashMap<>();
+    private static Verdict decide(String servers, int reported, int unknown) {
+        Map<HostPort, ServerStatus> known = new HashMap<>();
         TopologyView view = view(servers);
         view.servers()
                 .keySet()
-                .forEach(
-                        server -> known.put(server, facts("run " + server.host().charAt(2), "origin:1-5", 0)));
+                .forEach(server ->
+                        known.put(server, status("run " + server.host().charAt(2), "origin:1-5", 0)));
         known.remove(server((char) ('0' + unknown)));
-        return MasterDecision.decide(MASTER, known, named == 0 ? Set.of() : Set.of(server((char) ('0' + named))), view);
+        return MasterDecision.decide(
+                MASTER, known, reported == 0 ? Set.of() : Set.of(server((char) ('0' + reported))), view);
     }
 
     @ParameterizedTest
     @MethodSource("rows")
     void when_servers_are_observed_then_master_and_condition_are_those_of_the_table(Row row) {
-        Verdict verdict = decide(row.servers(), row.named());
+        Verdict verdict = decide(row.servers(), row.reported());
         assertThat(verdict.newMaster().orElse(MASTER)).isEqualTo(server((char) ('0' + row.master())));
         assertThat(verdict.condition()).isEqualTo(row.condition());
     }
 
-    /** A replica of a pair that somebody has taken over could otherwise replace a healthy master. */
+    /** A compromised replica could otherwise replace a healthy master. */
     @Test
-    void when_a_replica_moves_to_an_unknown_server_then_that_replaces_no_master_that_accepts_writes() {
+    void when_a_replica_is_repointed_to_an_unknown_server_then_a_writable_master_stays() {
         assertThat(decide("1W 2W 3r<2+*", 0, 2).newMaster()).isEmpty();
         assertThat(decide("1r 2W 3r<2+*", 0, 2).newMaster()).contains(server('2'));
     }
 
-    /** A statement has failed on all replicas. They go on receiving, and acknowledge writes. */
+    /** A statement has failed on all replicas. Their receiver threads keep running, and send semi-sync ACKs. */
     @Test
     void when_replicas_receive_and_cannot_apply_then_the_master_is_not_dead() {
         TopologyView view = view("1x 2r<1 3r<1");
         assertThat(MasterDecision.isDead(MASTER, Map.of(), view)).isTrue();
-        Source broken = new Source("id", "db1", 3306, false, true, false, -1, History.NONE, "an error");
-        Server replica = TestServers.server("id", "run 2", 0, 0, History.NONE, History.NONE, "log 7", 0)
+        Source broken = new Source("id", "db1", 3306, false, true, false, -1, GtidSet.NONE, "an error");
+        ServerStatus replica = TestServers.server("id", "run 2", 0, 0, GtidSet.NONE, GtidSet.NONE, "log 7", 0)
                 .with(false, List.of(broken));
-        view.servers().put(server('2'), Observation.seen(false, MASTER, false).with(replica));
+        view.servers()
+                .put(server('2'), ProbeResult.reachable(false, MASTER, false).with(replica));
         assertThat(MasterDecision.isDead(MASTER, Map.of(), view)).isFalse();
     }
 
     @Test
-    void when_the_master_accepts_writes_again_then_the_server_that_it_follows_does_not_replace_it() {
+    void when_the_master_accepts_writes_again_then_its_source_does_not_replace_it() {
         assertThat(decide("1r<2+* 2W 3r<1+", 0).newMaster()).contains(server('2'));
         assertThat(decide("1Wl<2+* 2W 3r<1+", 0).newMaster()).isEmpty();
     }
@@ -211,15 +219,15 @@ class DecisionTableTest {
     }
 
     @Test
-    void when_a_named_server_cannot_be_the_master_then_the_reason_has_both_positions() {
+    void when_a_reported_server_cannot_be_the_master_then_the_reason_has_both_positions() {
         assertThat(decide("1x 2We 3r<1", 2).detail()).contains("db2:3306", "other:1-2", "origin:1-9");
     }
 
     @Test
-    void when_a_named_server_is_refused_then_the_advice_is_about_the_server_with_the_problem() {
+    void when_a_reported_server_is_rejected_then_the_advice_is_about_the_server_with_the_problem() {
         Verdict verdict = decide("1x 2r<1 3Wc", 2);
-        assertThat(verdict.detail()).startsWith("db2:3306 was named, but is read-only");
-        assertThat(verdict.condition()).isEqualTo(Condition.WRITABLE_WITHOUT_PROOF);
+        assertThat(verdict.detail()).startsWith("db2:3306 was reported as promoted, but is read-only");
+        assertThat(verdict.condition()).isEqualTo(Condition.UNCONFIRMED_PROMOTION);
         assertThat(verdict.server()).isEqualTo(server('3'));
     }
 

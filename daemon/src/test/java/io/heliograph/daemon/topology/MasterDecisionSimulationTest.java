@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.fakes.Counterexample;
 import io.heliograph.daemon.topology.ClusterHistory.Rules;
 import io.heliograph.daemon.topology.MasterDecision.Verdict;
-import io.heliograph.db.History;
-import io.heliograph.db.Server;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Thousands of histories of a cluster: nothing wrong is published, and each rule is needed for that. */
+/** Seeded simulations of a cluster: no wrong master is published, and removing any one rule breaks that. */
 @Tag("simulation")
 class MasterDecisionSimulationTest {
 
@@ -44,17 +44,18 @@ class MasterDecisionSimulationTest {
     }
 
     /**
-     * Histories that went wrong when one clause of the decision was missing. In 14463, a hook names a server that was restarted, while another one
+     * Histories that went wrong when one clause of the decision was missing. In 14463, a hook reports a server that was
+     * restarted, while another one
      * was promoted.
      */
     @ParameterizedTest
     @ValueSource(longs = {5517, 7308, 7557, 7746, 10094, 14463, 14977, 16164, 16845, 17978})
-    void when_a_clause_was_once_missing_then_the_history_that_showed_it_is_right(long seed) {
+    void when_a_clause_was_once_missing_then_its_regression_seed_passes(long seed) {
         assertThat(new ClusterHistory(seed, new Rules()).run().isWrong()).isFalse();
     }
 
     @Test
-    void when_anything_fails_then_no_wrong_master_is_published_and_most_right_ones_are_soon() {
+    void when_anything_fails_then_no_wrong_master_is_published_and_most_promotions_are_detected_quickly() {
         List<ClusterHistory> all = histories(new Rules(), HISTORIES);
         Map<String, Long> outcomes = all.stream()
                 .flatMap(history -> history.outcomes().stream())
@@ -86,10 +87,10 @@ class MasterDecisionSimulationTest {
     }
 
     @Test
-    void when_restarts_are_not_noticed_then_wrong_ones_are_published() {
+    void when_restarts_are_not_noticed_then_wrong_masters_are_published() {
         assertThat(isEverWrong(625, new Rules() {
                     @Override
-                    Server answer(Server answer) {
+                    ServerStatus answer(ServerStatus answer) {
                         return TestServers.server(
                                 answer.id(),
                                 "",
@@ -105,17 +106,17 @@ class MasterDecisionSimulationTest {
     }
 
     @Test
-    void when_nobody_compares_data_then_wrong_ones_are_published() {
+    void when_gtid_sets_are_not_compared_then_wrong_masters_are_published() {
         assertThat(isEverWrong(9303, new Rules() {
                     @Override
-                    Server answer(Server answer) {
+                    ServerStatus answer(ServerStatus answer) {
                         return TestServers.server(
                                 answer.id(),
                                 answer.run(),
                                 0,
                                 0,
-                                History.NONE,
-                                History.NONE,
+                                GtidSet.NONE,
+                                GtidSet.NONE,
                                 answer.received(),
                                 answer.replicas());
                     }
@@ -125,12 +126,12 @@ class MasterDecisionSimulationTest {
 
     @Tag("long")
     @Test
-    void when_one_node_decides_alone_then_wrong_ones_are_published() {
+    void when_one_node_decides_alone_then_wrong_masters_are_published() {
         assertThat(isEverWrong(11310, new Rules() {
                     @Override
                     Optional<TopologyView> merge(
                             Collection<HostPort> servers,
-                            Collection<Map<HostPort, Observation>> reports,
+                            Collection<Map<HostPort, ProbeResult>> reports,
                             long freshMillis) {
                         return TopologyView.merge(
                                 servers, List.of(reports.iterator().next()), freshMillis, 1);
@@ -141,7 +142,7 @@ class MasterDecisionSimulationTest {
 
     @Tag("long")
     @Test
-    void when_one_round_is_enough_then_wrong_ones_are_published() {
+    void when_one_round_is_enough_then_wrong_masters_are_published() {
         assertThat(isEverWrong(11604, new Rules() {
                     @Override
                     int rounds() {
@@ -157,7 +158,8 @@ class MasterDecisionSimulationTest {
     void when_the_writable_server_is_the_master_then_most_histories_go_wrong() {
         Rules writableWins = new Rules() {
             @Override
-            Verdict decide(HostPort published, Map<HostPort, Server> known, Set<HostPort> named, TopologyView view) {
+            Verdict decide(
+                    HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> named, TopologyView view) {
                 return new Verdict(
                         view.get(published).writable()
                                 ? null

@@ -12,10 +12,10 @@ import java.util.Comparator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Compares the table of conditions in {@code docs/on-call.md}. {@code -Dheliograph.write-reference=true} writes it. */
+/** Compares the table of conditions in {@code docs/how-to/on-call.md}. {@code -Dheliograph.write-reference=true} writes it. */
 class OnCallTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "on-call.md");
+    private static final Path PAGE = Path.of("..", "docs", "how-to", "on-call.md");
     private static final String BEGIN = "<!-- conditions -->\n";
     private static final String END = "<!-- end -->";
 
@@ -24,11 +24,12 @@ class OnCallTest {
         String table = Arrays.stream(Condition.values())
                 .filter(condition -> condition.severity() != Severity.OK)
                 .sorted(Comparator.comparing(Condition::severity).reversed())
-                .map(condition -> "| " + condition.seen() + " | `" + condition.text() + "` | "
-                        + condition.severity().text() + " | " + condition.advice() + " | `" + command(condition)
+                .map(condition -> "| " + condition.description() + " | `" + condition.text() + "` | "
+                        + condition.severity().text() + " | " + condition.advice("orders", HostPort.parse("db2:3306"))
+                        + " | `" + command(condition)
                         + "` |\n")
                 .collect(Collectors.joining(
-                        "", "| it says | condition | | do this | command |\n|---|---|---|---|---|\n", ""));
+                        "", "| symptom | condition | severity | action | command |\n|---|---|---|---|---|\n", ""));
         String page = Files.readString(PAGE);
         int begin = page.indexOf(BEGIN) + BEGIN.length();
         if (Boolean.getBoolean("heliograph.write-reference")) {

@@ -1,36 +1,36 @@
 package io.heliograph.daemon.topology;
 
-import io.heliograph.db.History;
-import io.heliograph.db.Server;
-import io.heliograph.db.Server.Source;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
+import io.heliograph.db.ServerStatus.Source;
 import java.util.List;
 import java.util.Map;
 
-/** Answers of database servers. */
+/** Builds server statuses for tests. */
 public final class TestServers {
 
     private TestServers() {}
 
-    /** Parameters as in {@link Server}. */
-    public static Server server(
+    /** Parameters as in {@link ServerStatus}. */
+    public static ServerStatus server(
             String id,
             String run,
             int starts,
             int timeline,
-            History position,
-            History history,
+            GtidSet position,
+            GtidSet history,
             String received,
             int replicas) {
-        return new Server(
+        return new ServerStatus(
                 id, run, starts, timeline, position, history, received, replicas, false, List.of(), List.of(),
                 List.of(), List.of(), null, 0, Map.of());
     }
 
-    public static Server server(String id, String run, String position, int replicas) {
-        return server(id, run, 0, 0, History.parse(position), History.NONE, "", replicas);
+    public static ServerStatus server(String id, String run, String position, int replicas) {
+        return server(id, run, 0, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
     }
 
-    static Server role(boolean isWritable, String id, String run, Source... sources) {
+    static ServerStatus role(boolean isWritable, String id, String run, Source... sources) {
         return server(id, run, "", -1).with(isWritable, List.of(sources));
     }
 }

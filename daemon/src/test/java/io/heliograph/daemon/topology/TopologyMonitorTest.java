@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.KnownServer;
-import io.heliograph.command.Move;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
-import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.TestNode;
-import io.heliograph.daemon.topology.Observation.State;
+import io.heliograph.daemon.topology.ProbeResult.State;
 import io.heliograph.daemon.topology.TopologyMonitor.Report;
-import io.heliograph.db.History;
-import io.heliograph.db.Server;
+import io.heliograph.db.GtidSet;
+import io.heliograph.db.ServerStatus;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When the leader publishes what the nodes observe. */
+/** When the leader publishes a detected promotion, and which conditions it reports. */
 class TopologyMonitorTest implements TopologyMonitor.Group {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");
@@ -43,7 +43,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     private TestNode node;
     private TopologyMonitor monitor;
     private long nanos = 1;
-    private Past.Memory memory = new Past.Memory();
+    private ServerHistory.Tracker memory = new ServerHistory.Tracker();
     private int reporting = 3;
     private Set<String> changed = Set.of("orders");
     private Set<String> differences = Set.of("orders");
@@ -53,17 +53,17 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     private Runnable meanwhile = () -> {};
 
     private Map<String, HostPort> named = Map.of();
-    private Map<HostPort, Observation> observed = Map.of(
-            DB1, Observation.seen(true, null, false),
-            DB2, Observation.seen(false, DB1, true),
-            DB3, Observation.seen(false, DB1, true));
+    private Map<HostPort, ProbeResult> observed = Map.of(
+            DB1, ProbeResult.reachable(true, null, false),
+            DB2, ProbeResult.reachable(false, DB1, true),
+            DB3, ProbeResult.reachable(false, DB1, true));
 
     @BeforeEach
-    void watch() throws Exception {
+    void monitoring() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        node.masters.set("orders", DB1, true, 0, "");
-        node.masters.watch("orders", Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
+        node.masters.add("orders", DB1, true);
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3));
         monitor = monitor();
         rounds(3);
     }
@@ -85,16 +85,15 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     @Override
     public List<Report> reports(Set<String> aliases) {
-        Map<HostPort, Observation> servers = new HashMap<>();
+        Map<HostPort, ProbeResult> servers = new HashMap<>();
         observed.forEach((server, each) -> servers.put(server, each.with(memory.of(server, nanos))));
-        Map<String, Map<HostPort, Observation>> clusters = new HashMap<>();
+        Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
         aliases.forEach(alias -> clusters.put(alias, servers));
         requests += aliases.size();
         compared.addAll(aliases);
         meanwhile.run();
         return Collections.nCopies(
-                reporting,
-                new Report(Set.of(Watch.Kind.MYSQL), differences, changed, named, clusters, Map.of(), false));
+                reporting, new Report(Set.of(Monitoring.Kind.MYSQL), differences, changed, named, clusters, false));
     }
 
     @Override
@@ -138,9 +137,9 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     private void promote() {
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.seen(false, DB2, true));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.reachable(false, DB2, true));
     }
 
     @Test
@@ -156,13 +155,13 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_the_new_master_was_not_asked_again_then_it_is_not_published_yet() {
-        lose();
+    void when_the_new_master_was_not_probed_again_then_it_is_not_published_yet() {
+        killMaster();
         rounds(4);
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.seen(true, null, false).withAge(1_500),
-                DB3, Observation.seen(false, DB2, true).withAge(1_500));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.reachable(true, null, false).withAge(1_500),
+                DB3, ProbeResult.reachable(false, DB2, true).withAge(1_500));
         rounds(4);
         assertThat(master()).isEqualTo(DB1);
         rounds(1);
@@ -170,7 +169,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_a_node_responds_late_then_that_time_is_no_time_of_agreement() {
+    void when_a_node_responds_late_then_the_delay_does_not_count_as_agreement() {
         promote();
         rounds(1);
         meanwhile = () -> nanos += Duration.ofSeconds(1).toNanos();
@@ -181,7 +180,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_a_failover_tool_names_another_server_then_it_does_not_count() {
+    void when_a_hook_reports_another_server_then_it_does_not_count() {
         promote();
         named = Map.of("orders", DB3);
         rounds(1);
@@ -191,12 +190,12 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_observations_are_older_than_the_published_master_then_they_do_not_replace_it() {
-        node.masters.failover("orders", DB2, false, null, 0, "", "");
+    void when_probes_are_older_than_the_published_master_then_they_do_not_replace_it() {
+        node.masters.publish("orders", DB2, false, null, 0, "", "");
         observed = Map.of(
-                DB1, Observation.seen(true, null, false).withAge(3_000),
-                DB2, Observation.seen(false, DB1, true).withAge(3_000),
-                DB3, Observation.seen(false, DB1, true).withAge(3_000));
+                DB1, ProbeResult.reachable(true, null, false).withAge(3_000),
+                DB2, ProbeResult.reachable(false, DB1, true).withAge(3_000),
+                DB3, ProbeResult.reachable(false, DB1, true).withAge(3_000));
         rounds(6);
         assertThat(master()).isEqualTo(DB2);
     }
@@ -207,7 +206,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         reporting = 1;
         rounds(6);
         assertThat(master()).isEqualTo(DB1);
-        assertThat(conditions()).containsEntry("orders", "no-quorum-of-observers");
+        assertThat(conditions()).containsEntry("orders", "no-monitoring-quorum");
         reporting = 3;
         node.log.becomeFollower("dc2");
         rounds(6);
@@ -240,15 +239,15 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_the_master_is_gone_then_the_advice_says_who_replaces_it() {
-        lose();
+    void when_the_master_is_dead_then_the_advice_depends_on_automatic_failover() {
+        killMaster();
         rounds(4);
         assertThat(monitor.status("orders").orElseThrow().message()).contains("promote a replica");
 
         SemiSync semiSync = new SemiSync(List.of(DB1, DB2, DB3), 1, 86_400_000);
-        node.masters.setPolicy("orders", new FailoverPolicy(semiSync, List.of(), 0));
+        node.setPolicy(FailoverPolicy.lossless(semiSync, List.of()));
         rounds(4);
-        assertThat(monitor.status("orders").orElseThrow().message()).contains("Heliograph replaces it now");
+        assertThat(monitor.status("orders").orElseThrow().message()).contains("automatic failover is on");
     }
 
     /** A busy node answers late now and then. */
@@ -264,9 +263,9 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     @Test
     void when_too_few_nodes_respond_once_then_a_condition_keeps_its_message_and_command() {
         observed = Map.of(
-                DB1, Observation.seen(false, null, false),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.seen(false, DB1, true));
+                DB1, ProbeResult.reachable(false, null, false),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.reachable(false, DB1, true));
         rounds(6);
         TopologyMonitor.Status before = monitor.status("orders").orElseThrow();
         assertThat(before.command()).contains("read_only");
@@ -292,12 +291,12 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_a_server_was_not_asked_since_the_publication_then_that_is_no_condition_for_ten_seconds() {
-        node.masters.failover("orders", DB2, false, null, 0, "", "");
+    void when_a_server_was_not_probed_since_the_publication_then_that_is_no_condition_for_ten_seconds() {
+        node.masters.publish("orders", DB2, false, null, 0, "", "");
         observed = Map.of(
-                DB1, Observation.without(State.NOT_ASKED, ""),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.without(State.NOT_ASKED, ""));
+                DB1, ProbeResult.without(State.NOT_PROBED, ""),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.without(State.NOT_PROBED, ""));
         rounds(19);
         assertThat(conditions()).isEmpty();
         rounds(3);
@@ -305,35 +304,35 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_the_new_master_was_not_asked_yet_then_nothing_is_decided() {
-        node.masters.failover("orders", DB2, false, null, 0, "", "");
+    void when_the_new_master_was_not_probed_yet_then_nothing_is_decided() {
+        node.masters.publish("orders", DB2, false, null, 0, "", "");
         observed = Map.of(
-                DB1, Observation.seen(true, null, false),
-                DB2, Observation.seen(true, null, false).withAge(60_000),
-                DB3, Observation.seen(false, DB1, true));
+                DB1, ProbeResult.reachable(true, null, false),
+                DB2, ProbeResult.reachable(true, null, false).withAge(60_000),
+                DB3, ProbeResult.reachable(false, DB1, true));
         rounds(19);
         assertThat(master()).isEqualTo(DB2);
         assertThat(conditions()).isEmpty();
     }
 
     @Test
-    void when_the_servers_of_a_new_watch_were_not_asked_yet_then_that_is_no_condition() {
+    void when_the_servers_of_a_newly_monitored_cluster_were_not_probed_yet_then_that_is_no_condition() {
         monitor.close();
         monitor = monitor();
         observed = Map.of();
         rounds(15);
         assertThat(conditions()).isEmpty();
         rounds(10);
-        assertThat(conditions()).containsEntry("orders", "no-quorum-of-observers");
+        assertThat(conditions()).containsEntry("orders", "no-monitoring-quorum");
     }
 
     @Test
-    void when_a_cluster_changes_while_the_nodes_are_asked_then_it_is_not_judged() {
+    void when_a_cluster_changes_while_the_nodes_are_queried_then_it_is_not_diagnosed() {
         observed = Map.of(
-                DB1, Observation.seen(true, null, false),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.without(State.UNCLEAR, ""));
-        meanwhile = () -> node.masters.watch("orders", Watch.Kind.MYSQL, List.of(DB1, DB2));
+                DB1, ProbeResult.reachable(true, null, false),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.without(State.FAILED, ""));
+        meanwhile = () -> node.monitor("orders", Monitoring.Kind.MYSQL, List.of(DB1, DB2));
         rounds(1);
         assertThat(conditions()).isEmpty();
     }
@@ -358,8 +357,8 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         Set<String> all = new HashSet<>();
         for (int i = 0; i < count; i++) {
             all.add("c" + i);
-            node.masters.set("c" + i, DB1, true, 0, "");
-            node.masters.watch("c" + i, Watch.Kind.MYSQL, List.of(DB1, DB2, DB3));
+            node.masters.add("c" + i, DB1, true);
+            node.monitor("c" + i, Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3));
         }
         differences = all;
         changed = all;
@@ -394,7 +393,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
         rounds(2);
 
-        assertThat(node.state.machine().state().failovers().all()).hasSizeGreaterThan(150);
+        assertThat(node.state.machine().state().history().all()).hasSizeGreaterThan(150);
     }
 
     private boolean isBlank() {
@@ -404,22 +403,22 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
                 .isBlank(node.state.machine().state().clusters().get("orders").orElseThrow());
     }
 
-    private void lose() {
+    private void killMaster() {
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.seen(false, DB1, false),
-                DB3, Observation.seen(false, DB1, false));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.reachable(false, DB1, false),
+                DB3, ProbeResult.reachable(false, DB1, false));
     }
 
     @Test
-    void when_the_master_is_gone_for_long_then_its_keys_are_empty_until_it_returns() {
-        Map<HostPort, Observation> before = observed;
-        lose();
+    void when_the_master_is_dead_for_long_then_its_keys_are_empty_until_it_returns() {
+        Map<HostPort, ProbeResult> before = observed;
+        killMaster();
         rounds(20);
         assertThat(isBlank()).isFalse();
         observed = before;
         rounds(1);
-        lose();
+        killMaster();
         rounds(20);
         assertThat(isBlank()).as("it was back for a moment").isFalse();
         rounds(1);
@@ -427,9 +426,9 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         assertThat(master()).isEqualTo(DB1);
 
         observed = Map.of(
-                DB1, Observation.seen(false, null, false),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.seen(false, DB1, true));
+                DB1, ProbeResult.reachable(false, null, false),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.reachable(false, DB1, true));
         rounds(3);
         assertThat(isBlank()).as("read-only").isTrue();
         observed = before;
@@ -437,12 +436,12 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         assertThat(isBlank()).as("the nodes must agree for a moment").isTrue();
         rounds(1);
         assertThat(isBlank()).isFalse();
-        assertThat(node.state.machine().state().failovers().all()).isEmpty();
+        assertThat(node.state.machine().state().history().all()).isEmpty();
     }
 
     @Test
     void when_a_node_responds_late_then_that_time_does_not_count_for_empty_keys() {
-        lose();
+        killMaster();
         rounds(19);
         meanwhile = () -> nanos += Duration.ofSeconds(1).toNanos();
         rounds(1);
@@ -452,16 +451,16 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_a_person_names_a_master_that_still_starts_then_its_keys_stay_for_as_long_as_those_of_others() {
-        lose();
+    void when_an_operator_publishes_a_master_that_still_starts_then_its_keys_stay_for_as_long_as_those_of_others() {
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
         rounds(200);
-        node.masters.failover("orders", DB3, false, null, 0, "", "");
+        node.masters.publish("orders", DB3, false, null, 0, "", "");
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.seen(false, DB1, false),
-                DB3, Observation.without(State.GONE, ""));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.reachable(false, DB1, false),
+                DB3, ProbeResult.without(State.UNREACHABLE, ""));
         rounds(18);
         assertThat(isBlank()).isFalse();
         rounds(10);
@@ -470,7 +469,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     @Test
     void when_the_keys_are_empty_then_a_new_master_is_published_all_the_same() {
-        lose();
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
         promote();
@@ -482,74 +481,74 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     @Test
     void when_no_server_responds_then_the_keys_stay_because_the_network_may_have_failed() {
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.without(State.GONE, ""),
-                DB3, Observation.without(State.GONE, ""));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.without(State.UNREACHABLE, ""),
+                DB3, ProbeResult.without(State.UNREACHABLE, ""));
         rounds(40);
         assertThat(isBlank()).isFalse();
     }
 
     @Test
     void when_the_master_is_back_for_its_replicas_only_then_it_is_published_again() {
-        lose();
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
         observed = Map.of(
-                DB1, Observation.without(State.UNCLEAR, "host is blocked"),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.seen(false, DB1, true));
+                DB1, ProbeResult.without(State.FAILED, "host is blocked"),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.reachable(false, DB1, true));
         rounds(4);
         assertThat(isBlank()).isFalse();
     }
 
     @Test
     void when_the_master_responds_with_an_error_then_its_keys_stay_empty_because_it_may_be_another_server() {
-        lose();
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
         observed = Map.of(
-                DB1, Observation.without(State.UNCLEAR, "too many connections"),
-                DB2, Observation.seen(false, DB1, false),
-                DB3, Observation.seen(false, DB1, false));
+                DB1, ProbeResult.without(State.FAILED, "too many connections"),
+                DB2, ProbeResult.reachable(false, DB1, false),
+                DB3, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isTrue();
     }
 
-    private static Server server(String id, String run, int starts, String position, int replicas) {
-        return TestServers.server(id, run, starts, 0, History.parse(position), History.NONE, "", replicas);
+    private static ServerStatus server(String id, String run, int starts, String position, int replicas) {
+        return TestServers.server(id, run, starts, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
     }
 
-    private static Observation restarted(String run, int starts, String position) {
-        return Observation.seen(true, null, false).with(server("1", run, starts, position, 0));
+    private static ProbeResult restarted(String run, int starts, String position) {
+        return ProbeResult.reachable(true, null, false).with(server("1", run, starts, position, 0));
     }
 
     @Test
     void when_an_empty_server_starts_at_the_masters_address_then_its_keys_stay_empty() {
         observed = Map.of(
-                DB1, Observation.seen(true, null, false).with(server("1", "run", 7, "0-1:1-9", 2)),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.seen(false, DB1, true));
+                DB1, ProbeResult.reachable(true, null, false).with(server("1", "run", 7, "0-1:1-9", 2)),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.reachable(false, DB1, true));
         rounds(3);
-        lose();
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
-        observed = Map.of(DB1, restarted("second run", 1, "0-1:1-2"), DB2, Observation.seen(false, DB1, false));
+        observed = Map.of(DB1, restarted("second run", 1, "0-1:1-2"), DB2, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isTrue();
-        assertThat(conditions()).containsEntry("orders", "other-server");
-        observed = Map.of(DB1, restarted("third run", 8, "0-1:1-9"), DB2, Observation.seen(false, DB1, false));
+        assertThat(conditions()).containsEntry("orders", "identity-changed");
+        observed = Map.of(DB1, restarted("third run", 8, "0-1:1-9"), DB2, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isFalse();
     }
 
     @Test
     void when_the_old_master_returns_after_a_replica_was_promoted_then_its_keys_stay_empty() {
-        lose();
+        killMaster();
         rounds(22);
         observed = Map.of(
-                DB1, Observation.seen(true, null, false),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.seen(false, DB1, false));
+                DB1, ProbeResult.reachable(true, null, false),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isTrue();
         assertThat(master()).isEqualTo(DB1);
@@ -563,12 +562,17 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     @Test
     void when_the_master_returns_to_another_leader_then_an_old_copy_does_not_keep_its_keys_empty() {
-        Observation copy = Observation.seen(true, null, false);
-        Map<HostPort, Observation> before = Map.of(DB1, copy, DB2, Observation.seen(false, DB1, true), DB3, copy);
+        ProbeResult copy = ProbeResult.reachable(true, null, false);
+        Map<HostPort, ProbeResult> before = Map.of(DB1, copy, DB2, ProbeResult.reachable(false, DB1, true), DB3, copy);
         observed = before;
         rounds(130);
-        observed =
-                Map.of(DB1, Observation.without(State.GONE, ""), DB2, Observation.seen(false, DB1, false), DB3, copy);
+        observed = Map.of(
+                DB1,
+                ProbeResult.without(State.UNREACHABLE, ""),
+                DB2,
+                ProbeResult.reachable(false, DB1, false),
+                DB3,
+                copy);
         rounds(22);
         assertThat(isBlank()).isTrue();
         changeLeader();
@@ -580,19 +584,24 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     /** It must not take the time of an earlier incident for that of the last one. */
     @Test
     void when_the_leadership_returns_to_a_node_then_an_old_copy_does_not_keep_the_keys_empty() {
-        Map<HostPort, Observation> healthy = observed;
-        lose();
+        Map<HostPort, ProbeResult> healthy = observed;
+        killMaster();
         rounds(22);
         observed = healthy;
         rounds(4);
         assertThat(isBlank()).isFalse();
-        Observation copy = Observation.seen(true, null, false);
-        observed = Map.of(DB1, copy, DB2, Observation.seen(false, DB1, true), DB3, copy);
+        ProbeResult copy = ProbeResult.reachable(true, null, false);
+        observed = Map.of(DB1, copy, DB2, ProbeResult.reachable(false, DB1, true), DB3, copy);
         rounds(130);
         node.log.becomeFollower("dc2");
-        Map<HostPort, Observation> before = observed;
-        observed =
-                Map.of(DB1, Observation.without(State.GONE, ""), DB2, Observation.seen(false, DB1, false), DB3, copy);
+        Map<HostPort, ProbeResult> before = observed;
+        observed = Map.of(
+                DB1,
+                ProbeResult.without(State.UNREACHABLE, ""),
+                DB2,
+                ProbeResult.reachable(false, DB1, false),
+                DB3,
+                copy);
         rounds(2);
         node.log.becomeLeader();
         node.masters.blank("orders", cluster().revision().value());
@@ -605,41 +614,41 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     /** Another node led when it died. */
     @Test
     void when_the_master_is_dead_before_the_election_then_the_new_leader_remembers_what_the_servers_had() {
-        Observation replica = Observation.seen(false, DB1, true);
+        ProbeResult replica = ProbeResult.reachable(false, DB1, true);
         observed = Map.of(
-                DB1, Observation.seen(true, null, false).with(facts("1", "0-1:1-5")),
-                DB2, replica.with(facts("2", "0-1:1-5")),
-                DB3, replica.with(facts("3", "0-1:1-5")));
+                DB1, ProbeResult.reachable(true, null, false).with(status("1", "0-1:1-5")),
+                DB2, replica.with(status("2", "0-1:1-5")),
+                DB3, replica.with(status("3", "0-1:1-5")));
         rounds(3);
         observed = Map.of(
-                DB1, Observation.seen(true, null, false).with(facts("1", "0-1:1-9")),
-                DB2, replica.with(facts("2", "0-1:1-9")),
-                DB3, replica.with(facts("3", "0-1:1-9")));
+                DB1, ProbeResult.reachable(true, null, false).with(status("1", "0-1:1-9")),
+                DB2, replica.with(status("2", "0-1:1-9")),
+                DB3, replica.with(status("3", "0-1:1-9")));
         rounds(3);
         node.log.becomeFollower("dc2");
-        lose();
+        killMaster();
         rounds(4);
         node.log.becomeLeader();
         rounds(4);
-        assertThat(cluster().watch().orElseThrow().known())
+        assertThat(cluster().monitoring().orElseThrow().known())
                 .extracting(KnownServer::position)
                 .containsOnly("0-1:1-9");
     }
 
-    private static Server facts(String id, String position) {
+    private static ServerStatus status(String id, String position) {
         return server(id, "run " + id, 1, position, 2);
     }
 
     @Test
     void when_all_nodes_were_restarted_and_the_old_master_returns_after_a_promotion_then_its_keys_stay_empty() {
-        lose();
+        killMaster();
         rounds(22);
         assertThat(isBlank()).isTrue();
-        memory = new Past.Memory();
+        memory = new ServerHistory.Tracker();
         observed = Map.of(
-                DB1, Observation.seen(true, null, false),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.seen(false, DB1, false));
+                DB1, ProbeResult.reachable(true, null, false),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.reachable(false, DB1, false));
         changeLeader();
         rounds(200);
         assertThat(isBlank()).isTrue();
@@ -648,7 +657,7 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
 
     @Test
     void when_a_condition_lasts_then_the_cluster_is_compared_less_often_until_something_changes() {
-        lose();
+        killMaster();
         rounds(10);
         changed = Set.of();
         rounds(70);
@@ -662,9 +671,9 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     }
 
     @Test
-    void when_somebody_names_a_server_that_is_not_watched_then_only_an_administrator_lets_the_nodes_log_in_there() {
+    void when_an_unmonitored_server_is_published_then_it_is_not_added_to_the_allowlist() {
         HostPort other = HostPort.parse("db4:3306");
-        node.masters.failover("orders", other, false, null, 0, "", "");
+        node.masters.publish("orders", other, false, null, 0, "", "");
         rounds(4);
         assertThat(node.state
                         .machine()
@@ -672,22 +681,22 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
                         .clusters()
                         .get("orders")
                         .orElseThrow()
-                        .watch()
+                        .monitoring()
                         .orElseThrow()
                         .servers())
                 .containsExactly(DB1, DB2, DB3);
         TopologyMonitor.Status status = monitor.status("orders").orElseThrow();
-        assertThat(status.condition()).isEqualTo(Condition.MASTER_NOT_WATCHED);
+        assertThat(status.condition()).isEqualTo(Condition.MASTER_UNMONITORED);
         assertThat(status.command("orders")).doesNotContain("db4");
     }
 
     @Test
-    void when_a_master_was_just_published_then_older_answers_are_no_condition() {
+    void when_a_master_was_just_published_then_older_probes_are_no_condition() {
         observed = Map.of(
-                DB1, Observation.seen(true, null, false).withAge(400),
-                DB2, Observation.seen(false, DB1, true).withAge(400),
-                DB3, Observation.seen(false, DB1, true).withAge(400));
-        node.masters.failover("orders", DB2, false, null, 0, "", "");
+                DB1, ProbeResult.reachable(true, null, false).withAge(400),
+                DB2, ProbeResult.reachable(false, DB1, true).withAge(400),
+                DB3, ProbeResult.reachable(false, DB1, true).withAge(400));
+        node.masters.publish("orders", DB2, false, null, 0, "", "");
         rounds(1);
         assertThat(conditions()).isEmpty();
     }
@@ -695,25 +704,58 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
     @Test
     void when_the_master_only_hangs_for_the_nodes_then_its_keys_stay() {
         observed = Map.of(
-                DB1, Observation.without(State.GONE, ""),
-                DB2, Observation.seen(false, DB1, true),
-                DB3, Observation.seen(false, DB1, false));
+                DB1, ProbeResult.without(State.UNREACHABLE, ""),
+                DB2, ProbeResult.reachable(false, DB1, true),
+                DB3, ProbeResult.reachable(false, DB1, false));
         rounds(40);
         assertThat(isBlank()).isFalse();
     }
 
-    private Move move() {
+    @Test
+    void when_a_replica_is_dead_then_the_advice_names_it_even_while_its_next_probe_is_late() {
+        for (State state : List.of(State.UNREACHABLE, State.NOT_PROBED)) {
+            observed = new HashMap<>(observed);
+            observed.put(DB3, ProbeResult.without(state, ""));
+            rounds(4);
+            assertThat(monitor.status("orders").orElseThrow().advice())
+                    .contains("heliograph cluster configure orders --remove-server db3:3306");
+        }
+    }
+
+    private Reparent reparent() {
         return node.state
                 .machine()
                 .state()
                 .clusters()
                 .get("orders")
                 .orElseThrow()
-                .moveOrNull();
+                .reparentOrNull();
     }
 
     @Test
-    void when_the_master_moves_then_nobody_else_publishes_and_a_server_that_differs_is_a_condition() {
+    void when_a_switchover_runs_then_detection_is_off_and_errant_transactions_are_reported_afterwards() {
+        switchOverLeavingErrantTransactions();
+
+        observed = Map.of(
+                DB1, ProbeResult.reachable(false, DB2, true),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.reachable(false, DB2, true));
+        rounds(6);
+        assertThat(conditions()).isEmpty();
+    }
+
+    @Test
+    void when_a_server_with_errant_transactions_is_removed_as_advised_then_the_condition_ends() {
+        switchOverLeavingErrantTransactions();
+        assertThat(monitor.status("orders").orElseThrow().advice()).endsWith("--remove-server db1:3306");
+
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(DB2, DB3));
+        observed = Map.of(DB2, observed.get(DB2), DB3, observed.get(DB3));
+        rounds(6);
+        assertThat(conditions()).isEmpty();
+    }
+
+    private void switchOverLeavingErrantTransactions() {
         long revision = node.state
                 .machine()
                 .state()
@@ -722,15 +764,15 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
                 .orElseThrow()
                 .revision()
                 .value();
-        node.masters.beginMove(
+        node.masters.beginReparent(
                 "orders",
                 revision,
-                new Move(
+                new Reparent(
                         0,
-                        Move.Kind.SWITCH,
+                        Reparent.Kind.SWITCHOVER,
                         DB1,
                         DB2,
-                        Move.Phase.CLOSING,
+                        Reparent.Phase.DEMOTING,
                         null,
                         List.of(),
                         SemiSync.NONE,
@@ -742,22 +784,15 @@ class TopologyMonitorTest implements TopologyMonitor.Group {
         promote();
         rounds(6);
         assertThat(master()).isEqualTo(DB1);
-        assertThat(conditions()).containsEntry("orders", "moving");
+        assertThat(conditions()).containsEntry("orders", "switchover-running");
 
-        node.masters.openMaster("orders", move().id(), DB2, "");
-        node.masters.endMove("orders", move().id(), List.of(DB1));
+        node.masters.promoteMaster("orders", reparent().id(), DB2, "");
+        node.masters.endReparent("orders", reparent().id(), List.of(DB1));
         observed = Map.of(
-                DB1, Observation.seen(false, null, false),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.seen(false, DB2, true));
+                DB1, ProbeResult.reachable(false, null, false),
+                DB2, ProbeResult.reachable(true, null, false),
+                DB3, ProbeResult.reachable(false, DB2, true));
         rounds(6);
-        assertThat(conditions()).containsEntry("orders", "former-master-differs");
-
-        observed = Map.of(
-                DB1, Observation.seen(false, DB2, true),
-                DB2, Observation.seen(true, null, false),
-                DB3, Observation.seen(false, DB2, true));
-        rounds(6);
-        assertThat(conditions()).isEmpty();
+        assertThat(conditions()).containsEntry("orders", "errant-transactions");
     }
 }

@@ -46,7 +46,7 @@ public final class Bench implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int CLIENTS = 8;
     private static final int MASS = 1_000;
-    /** For the median of what takes a second or so. */
+    /** Number of samples for the median of an operation that takes about a second. */
     private static final int SAMPLES = 9;
 
     /** Number of rounds in which the nodes and the minimal client publish all clusters. */
@@ -58,7 +58,7 @@ public final class Bench implements AutoCloseable {
     /** Pause before each failover: failovers are rare, so the machine is usually idle before one. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    /** Before and while the idle group is measured. */
+    /** Time that a group idles before it is measured, and duration of the measurement. */
     private static final Duration REST = Duration.ofSeconds(30);
 
     /** How long a failover tool needs to notice a dead master. */
@@ -82,7 +82,7 @@ public final class Bench implements AutoCloseable {
 
     /**
      * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of failovers, and the parts
-     *     to measure, separated by commas: {@code single}, {@code mass}, {@code observed}, {@code observing}, {@code growth}
+     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code growth}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -108,8 +108,8 @@ public final class Bench implements AutoCloseable {
                 }
             }
         }
-        if (parts.contains("observed") || parts.contains("observing")) {
-            measureObserved(report, Math.min(most, MASS), parts);
+        if (parts.contains("detected") || parts.contains("monitoring")) {
+            measureMonitored(report, Math.min(most, MASS), parts);
         }
         report.print(System.out);
     }
@@ -118,7 +118,7 @@ public final class Bench implements AutoCloseable {
         try (Bench bench = new Bench(report, Map.of())) {
             bench.measureNewGroup();
             bench.measureCommand(number -> List.of("status"));
-            bench.measureCommand(number -> List.of("failover", "c0", "127.0.0.2:" + (1 + number)));
+            bench.measureCommand(number -> List.of("publish", "c0", "127.0.0.2:" + (1 + number)));
             for (int count : counts) {
                 bench.measurePublish(count);
             }
@@ -240,12 +240,12 @@ public final class Bench implements AutoCloseable {
         HeliographNode leader = leader();
         return secondsUntilVisible("mysql/master/c0", count, pause, master -> {
             long started = System.nanoTime();
-            leader.post("/v1/clusters/c0/failover", Map.of("master", master)).orThrow();
+            leader.put("/v1/clusters/c0/master", Map.of("master", master)).orThrow();
             responses.accept(seconds(started));
         });
     }
 
-    /** Seconds that a client needs that forces a write to its disk and writes to all three Consuls. */
+    /** Seconds that the minimal client needs for one fsync and a write to all three Consuls. */
     private double[] rawInAll(int count, Duration pause, Writes writes) throws Exception {
         List<RawConsul> all = rawClients(writes);
         Path file = Files.createTempFile("fsync", ".bin");
@@ -422,8 +422,8 @@ public final class Bench implements AutoCloseable {
     private void measureCallers(int callers, int count) {
         progress(callers + " callers, " + count + " failovers each");
         HeliographNode leader = leader();
-        double ours = secondsPerCall(callers, count, (caller, master) -> leader.post(
-                        "/v1/clusters/c" + caller + "/failover?wait=all", Map.of("master", master))
+        double ours = secondsPerCall(callers, count, (caller, master) -> leader.put(
+                        "/v1/clusters/c" + caller + "/master?wait=all", Map.of("master", master))
                 .orThrow());
         List<RawConsul> all = rawClients(Writes.KEYS);
         double raw = secondsPerCall(
@@ -576,7 +576,7 @@ public final class Bench implements AutoCloseable {
         Socket socket = new Socket(node.getHost(), node.getPort());
         String body = "{\"master\":\"" + master + "\"}";
         socket.getOutputStream()
-                .write(("POST /v1/clusters/c" + cluster + "/failover HTTP/1.1\r\nHost: " + node.getAuthority()
+                .write(("PUT /v1/clusters/c" + cluster + "/master HTTP/1.1\r\nHost: " + node.getAuthority()
                                 + "\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: "
                                 + body.length() + "\r\n\r\n" + body)
                         .getBytes(StandardCharsets.US_ASCII));
@@ -598,7 +598,7 @@ public final class Bench implements AutoCloseable {
                     .until(() ->
                             node.get("/v1/node").orThrow().path("delivering").asBoolean());
             long started = System.nanoTime();
-            leader().post("/v1/clusters/c0/failover", Map.of("master", "127.0.0.1:5555"))
+            leader().put("/v1/clusters/c0/master", Map.of("master", "127.0.0.1:5555"))
                     .orThrow();
             report.add(
                     "a failover right after a restart with " + count + " clusters, in that data centre",
@@ -609,10 +609,10 @@ public final class Bench implements AutoCloseable {
         }
     }
 
-    /** Clusters that the nodes observe, and whose masters all die at the same moment. No tool calls Heliograph. */
-    private static void measureObserved(Report report, int count, List<String> parts) throws Exception {
-        progress("observing " + count + " clusters");
-        Path password = Files.writeString(Files.createTempFile("observer", ""), "any");
+    /** Monitored clusters whose masters all die at the same moment. No tool calls Heliograph. */
+    private static void measureMonitored(Report report, int count, List<String> parts) throws Exception {
+        progress("monitoring " + count + " clusters");
+        Path password = Files.writeString(Files.createTempFile("password", ""), "any");
         Bench bench = new Bench(report, Map.of("mysql", Map.of("user", "any", "password-file", password.toString())));
         try (bench;
                 FakeDatabases databases = new FakeDatabases(count)) {
@@ -624,18 +624,16 @@ public final class Bench implements AutoCloseable {
                             String master = FakeDatabases.address(i, 1);
                             List<String> servers =
                                     List.of(master, FakeDatabases.address(i, 2), FakeDatabases.address(i, 3));
-                            leader.put("/v1/clusters/o" + i, Map.of("master", master))
-                                    .orThrow();
-                            leader.put("/v1/clusters/o" + i + "/watch", Map.of("servers", servers))
+                            leader.put("/v1/clusters/o" + i, Map.of("master", master, "servers", servers))
                                     .orThrow();
                         }
                         return null;
                     })
                     .toList());
-            if (parts.contains("observing")) {
-                bench.measureObserving(databases, count);
+            if (parts.contains("monitoring")) {
+                bench.measureMonitoringCpu(databases, count);
             }
-            if (parts.contains("observed")) {
+            if (parts.contains("detected")) {
                 Thread.sleep(REST.toMillis());
                 bench.measurePromotions(databases, count);
             }
@@ -644,10 +642,10 @@ public final class Bench implements AutoCloseable {
         }
     }
 
-    private void measureObserving(FakeDatabases databases, int count) throws Exception {
+    private void measureMonitoringCpu(FakeDatabases databases, int count) throws Exception {
         progress("resting for " + 4 * REST.toSeconds() + " s");
         Thread.sleep(3 * REST.toMillis());
-        measureRest(report, leader(), "CPU of a leader that observes " + count + " clusters of three servers");
+        measureRest(report, leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
         IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, false));
         progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
         Thread.sleep(5 * REST.toMillis());
@@ -656,12 +654,12 @@ public final class Bench implements AutoCloseable {
     }
 
     private void measurePromotions(FakeDatabases databases, int count) throws Exception {
-        progress("observed masters die, one at a time, then all");
+        progress("monitored masters die, one at a time, then all");
         double[] single = new double[Math.min(SAMPLES, count)];
         for (int i = 0; i < single.length; i++) {
             List<HeadWatch> watches = watch("mysql/master/o" + i);
             databases.stopMaster(i);
-            // at different moments between two questions of the nodes
+            // at different moments between two probes
             Thread.sleep(PROMOTION.toMillis() + 23L * i);
             long started = System.nanoTime();
             databases.promote(i);

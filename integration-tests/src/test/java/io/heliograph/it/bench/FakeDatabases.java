@@ -24,8 +24,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thousands of MySQL servers, three for each cluster, of which the first is the master. They only tell who they are and what
- * they replicate from. Each has a loopback address of its own.
+ * Thousands of MySQL servers, three for each cluster, of which the first is the master. They report only their identity and their
+ * replication source. Each has a loopback address of its own.
  */
 final class FakeDatabases implements AutoCloseable {
 
@@ -99,12 +99,12 @@ final class FakeDatabases implements AutoCloseable {
         master.connections.close();
     }
 
-    /** Of the second replica. */
+    /** Starts or stops replication on the second replica. */
     void replicate(int cluster, boolean isReplicating) {
         servers.get(host(cluster, 3)).isReplicating = isReplicating;
     }
 
-    /** The first replica takes over. */
+    /** Promotes the first replica. */
     void promote(int cluster) {
         servers.get(host(cluster, 2)).source = null;
         servers.get(host(cluster, 3)).source = host(cluster, 2);

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Finds the time at which many keys are complete in all Consuls. Reading them again and again would take the processor from the nodes. So
+ * Finds the time at which many keys are complete in all Consuls. Reading them repeatedly would take CPU time from the nodes. So
  * this class reads the index of the last write, and the keys only when nothing is written any more.
  */
 final class LastWrite {
@@ -24,7 +24,7 @@ final class LastWrite {
 
     private LastWrite() {}
 
-    /** Returns the {@link System#nanoTime} at which the last write was seen that the Consuls needed to be complete. */
+    /** Returns the {@link System#nanoTime} at which the write was seen that made the last Consul complete. */
     static long awaitNanos(Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
             throws IOException, InterruptedException {
         long started = System.nanoTime();

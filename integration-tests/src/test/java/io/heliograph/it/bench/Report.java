@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** Markdown table of measured times, raw limits and their ratios. docs/benchmarks.md has the same titles. */
+/** Markdown table of measured times, raw limits and their ratios. docs/design/benchmarks.md has the same titles. */
 final class Report {
     private record Row(String title, String heliograph, String raw, String ratio) {}
 

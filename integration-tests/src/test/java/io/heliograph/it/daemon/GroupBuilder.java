@@ -28,7 +28,7 @@ public final class GroupBuilder {
 
     GroupBuilder() {}
 
-    /** The {@code cluster:} name; default "orders". */
+    /** The {@code group:} name; default "orders". */
     public GroupBuilder name(String name) {
         this.name = name;
         return this;
@@ -148,7 +148,7 @@ public final class GroupBuilder {
         members.forEach((member, ports) ->
                 memberSection.put(member, Map.of("raft", ports.raftAddress(), "http", httpUrl(ports))));
         Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("cluster", name);
+        configuration.put("group", name);
         configuration.put("node", Map.of("id", id, "data-dir", files.data().toString()));
         Map<String, Object> raft = new LinkedHashMap<>();
         raft.put("listen", own.raftAddress());

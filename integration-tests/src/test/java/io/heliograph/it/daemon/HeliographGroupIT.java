@@ -46,8 +46,7 @@ class HeliographGroupIT {
 
                 leader.kill9();
                 HeliographNode next = group.awaitLeaderAmong(group.others(leader));
-                next.post("/v1/clusters/main/failover", master("127.0.0.82:3306"))
-                        .orThrow();
+                next.put("/v1/clusters/main/master", master("127.0.0.82:3306")).orThrow();
                 group.others(leader)
                         .forEach(node -> watchers.get(indexOf(group, node)).awaitMaster("127.0.0.82:3306", SOON));
 

@@ -51,7 +51,7 @@ public final class HeliographNode {
         return id;
     }
 
-    /** Base of the HTTP API, without a slash at the end. */
+    /** Base URL of the HTTP API, without a trailing slash. */
     public URI httpUri() {
         return httpUri;
     }
@@ -124,7 +124,7 @@ public final class HeliographNode {
         process.kill();
     }
 
-    /** Sends SIGTERM, waits for the end and returns the exit code. */
+    /** Sends SIGTERM, waits for the process to exit and returns the exit code. */
     public int terminate() {
         return process.terminate();
     }
@@ -180,7 +180,7 @@ public final class HeliographNode {
         }
     }
 
-    /** The parameter {@code timeout} for a delivery that must succeed: as long as this client waits, and a node accepts. */
+    /** The query parameter {@code timeout} with the highest value that fits both this client's timeout and the API's limit. */
     public static String longestWait() {
         return "timeout=" + Math.min(60, JsonClient.TIMEOUT.toSeconds() - 2) + "s";
     }
@@ -215,6 +215,15 @@ public final class HeliographNode {
 
     public JsonResponse post(String path, Object body) {
         return send("POST", path, body);
+    }
+
+    public JsonResponse patch(String path, Object body) {
+        return send("PATCH", path, body);
+    }
+
+    /** Publishes a master ({@code host:port}), and registers the cluster if it is new. Does not wait for delivery. */
+    public JsonResponse publish(String alias, String master) {
+        return put("/v1/clusters/" + alias + "/master", Map.of("master", master, "register", true));
     }
 
     public JsonResponse delete(String path) {

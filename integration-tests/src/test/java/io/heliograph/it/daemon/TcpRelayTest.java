@@ -95,13 +95,14 @@ class TcpRelayTest {
 
     @Test
     void when_the_target_does_not_listen_then_the_connection_is_reset() throws IOException {
-        int nobody;
+        int closedPort;
         try (ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            nobody = closed.getLocalPort();
+            closedPort = closed.getLocalPort();
         }
-        try (TcpRelay toNobody = TcpRelay.start(0, nobody)) {
+        try (TcpRelay toClosedPort = TcpRelay.start(0, closedPort)) {
             // the reset can arrive before connecting has ended
-            assertThatThrownBy(() -> connect(toNobody).getInputStream().read()).isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> connect(toClosedPort).getInputStream().read())
+                    .isInstanceOf(SocketException.class);
         }
     }
 

@@ -165,7 +165,7 @@ class AvailabilityIT {
             assertThat(group.awaitLeader().id()).isEqualTo(next.id());
         }
         System.out.println("leadership transferred in " + taken + " ms");
-        // the machine can stand still during one of them
+        // the machine can stall during one transfer
         assertThat(taken).filteredOn(millis -> millis >= TRANSFER.toMillis()).hasSizeLessThan(2);
     }
 

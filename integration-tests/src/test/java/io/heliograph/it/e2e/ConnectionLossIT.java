@@ -27,7 +27,7 @@ class ConnectionLossIT {
     /** Failovers between two kills of the node; a smaller number makes a longer run. */
     private static final int KILL_EVERY = Integer.getInteger("heliograph.kill-every", 40);
 
-    /** Few of {@link #FAILOVERS}: ZooKeeper's client reconnects after a second, and may be cut again before it writes. */
+    /** Much lower than {@link #FAILOVERS}: ZooKeeper's client reconnects after a second, and may be cut again before it writes. */
     private static final int MIN_VIEWS = 10;
 
     private static final Duration SHORTLY = Duration.ofMillis(400);
@@ -51,7 +51,7 @@ class ConnectionLossIT {
         long seed = Long.getLong("heliograph.seed", System.nanoTime());
         System.out.println("connection loss: seed " + seed);
         Random random = new Random(seed);
-        stores.set("cut", master(0));
+        stores.publish("cut", master(0));
         Map<String, KeyWatcher> watchers = stores.watch("cut");
         watchers.values().forEach(watcher -> watcher.awaitMaster(master(0), DataCentres.SOON));
         List<String> names = List.copyOf(watchers.keySet());
@@ -66,7 +66,7 @@ class ConnectionLossIT {
             }
             // every seventh failover goes back to an earlier master, with a newer revision
             String master = master(i % 7 == 0 ? i - 3 : i);
-            stores.set("cut", master);
+            stores.publish("cut", master);
             waitShortlyFor(Objects.requireNonNull(watchers.get(cut)), master);
         }
 

@@ -29,7 +29,7 @@ class ConsulAccessIT {
     private static final String MANAGEMENT_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a01";
     private static final String UNKNOWN_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a02";
 
-    /** The rights that the daemon needs. */
+    /** The ACL rules that the daemon needs. */
     private static final String RULES =
             "key_prefix \"mysql/master\" { policy = \"write\" } key_prefix \"heliograph/\" { policy = \"write\" }";
 
@@ -188,8 +188,7 @@ class ConsulAccessIT {
                 try {
                     for (int port = 4001; port < 4004; port++) {
                         long started = System.nanoTime();
-                        node.put("/v1/clusters/spread", Map.of("master", "127.0.0.22:" + port))
-                                .orThrow();
+                        node.publish("spread", "127.0.0.22:" + port).orThrow();
                         awaitMaster(here, "spread", "127.0.0.22:" + port);
                         assertThat(Duration.ofNanos(System.nanoTime() - started))
                                 .isLessThan(Duration.ofSeconds(5));

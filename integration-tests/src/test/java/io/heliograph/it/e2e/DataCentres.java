@@ -86,9 +86,9 @@ final class DataCentres implements AutoCloseable {
                 .orThrow();
     }
 
-    void failover(String alias, String master) {
+    void publish(String alias, String master) {
         group.awaitLeader()
-                .post("/v1/clusters/" + alias + "/failover", Map.of("master", master))
+                .put("/v1/clusters/" + alias + "/master", Map.of("master", master))
                 .orThrow();
     }
 

@@ -24,7 +24,7 @@ class DeliveryWaitIT {
     private static final String ALL = "{\"internal\":true,\"consul\":true}";
     private static final String INTERNAL_ONLY = "{\"internal\":true,\"consul\":false}";
 
-    /** Of a wait without the parameter {@code timeout}. */
+    /** Applies to a request without the parameter {@code timeout}. */
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
     private static DataCentres centres;
@@ -47,10 +47,10 @@ class DeliveryWaitIT {
         }
     }
 
-    private static Timed failover(HeliographNode node, String alias, int host, String query) {
+    private static Timed publish(HeliographNode node, String alias, int host, String query) {
         long started = System.nanoTime();
-        JsonResponse response = node.post(
-                "/v1/clusters/" + alias + "/failover?" + query, Map.of("master", "127.0.0." + host + ":3306"));
+        JsonResponse response =
+                node.put("/v1/clusters/" + alias + "/master?" + query, Map.of("master", "127.0.0." + host + ":3306"));
         assertThat(response.body().path("outcome").asText())
                 .as(response.toString())
                 .isEqualTo("committed");
@@ -75,28 +75,28 @@ class DeliveryWaitIT {
 
         centres.consul(hung.id()).pause();
         try {
-            Timed quorum = failover(healthy, "hangs", 21, "wait=quorum&" + longestWait());
+            Timed quorum = publish(healthy, "hangs", 21, "wait=quorum&" + longestWait());
             assertThat(quorum.response().status()).as(quorum.toString()).isEqualTo(200);
             assertThat(quorum.took()).isLessThan(Duration.ofSeconds(5));
             assertThat(quorum.delivered(healthy.id())).isEqualTo(ALL);
             // two nodes are a quorum, so the internal store of the third may not have the write yet
             assertThat(quorum.delivered(hung.id())).contains("\"consul\":false");
 
-            Timed all = failover(healthy, "hangs", 22, "wait=all&timeout=3s");
+            Timed all = publish(healthy, "hangs", 22, "wait=all&timeout=3s");
             assertThat(all.response().status()).as(all.toString()).isEqualTo(202);
             assertThat(all.took()).isBetween(Duration.ofSeconds(3), Duration.ofSeconds(5));
             assertThat(all.delivered(hung.id())).isEqualTo(INTERNAL_ONLY);
             assertThat(all.response().body().path("unreachable")).isEmpty();
 
-            assertThat(failover(healthy, "hangs", 23, "wait=local").response().status())
+            assertThat(publish(healthy, "hangs", 23, "wait=local").response().status())
                     .isEqualTo(200);
-            Timed local = failover(hung, "hangs", 24, "wait=local&timeout=1s");
+            Timed local = publish(hung, "hangs", 24, "wait=local&timeout=1s");
             assertThat(local.response().status()).isEqualTo(202);
             assertThat(local.took()).isBetween(Duration.ofSeconds(1), DEFAULT_TIMEOUT);
         } finally {
             centres.consul(hung.id()).resume();
         }
-        Timed back = failover(healthy, "hangs", 25, "wait=all&" + longestWait());
+        Timed back = publish(healthy, "hangs", 25, "wait=all&" + longestWait());
         assertThat(back.response().status()).as(back.toString()).isEqualTo(200);
         DataCentres.IDS.forEach(id -> {
             assertThat(back.delivered(id)).isEqualTo(ALL);
@@ -111,20 +111,20 @@ class DeliveryWaitIT {
         HeliographNode dead = followers.get(0);
         dead.kill9();
         try {
-            Timed quorum = failover(followers.get(1), "dead", 21, "wait=quorum&" + longestWait());
+            Timed quorum = publish(followers.get(1), "dead", 21, "wait=quorum&" + longestWait());
             assertThat(quorum.response().status()).as(quorum.toString()).isEqualTo(200);
-            Timed all = failover(followers.get(1), "dead", 22, "wait=all&timeout=1s");
+            Timed all = publish(followers.get(1), "dead", 22, "wait=all&timeout=1s");
             assertThat(all.response().status()).isEqualTo(202);
             assertThat(all.took()).isLessThan(DEFAULT_TIMEOUT);
             assertThat(all.response().body().path("unreachable").toString()).isEqualTo("[\"" + dead.id() + "\"]");
             assertThat(all.delivered(dead.id())).isEqualTo("{}");
-            JsonNode listed = followers.get(1).get("/v1/failovers").orThrow().get(0);
+            JsonNode listed = followers.get(1).get("/v1/history").orThrow().get(0);
             assertThat(listed.path("unreachable").toString()).isEqualTo("[\"" + dead.id() + "\"]");
             assertThat(listed.path("delivered").has(dead.id())).isFalse();
         } finally {
             dead.launch();
         }
-        Timed back = failover(followers.get(1), "dead", 23, "wait=all&" + longestWait());
+        Timed back = publish(followers.get(1), "dead", 23, "wait=all&" + longestWait());
         assertThat(back.response().status()).as(back.toString()).isEqualTo(200);
     }
 
@@ -135,8 +135,8 @@ class DeliveryWaitIT {
                 centres.group.others(centres.group.awaitLeader()).get(0);
         centres.consul(stopped.id()).pause();
         try {
-            CompletableFuture<Timed> response = CompletableFuture.supplyAsync(
-                    () -> failover(stopped, "stopped", 21, "wait=local&" + longestWait()));
+            CompletableFuture<Timed> response =
+                    CompletableFuture.supplyAsync(() -> publish(stopped, "stopped", 21, "wait=local&" + longestWait()));
             await().atMost(DataCentres.SOON).until(() -> stopped.get("/v1/clusters/stopped")
                     .orThrow()
                     .path("master")
@@ -155,8 +155,8 @@ class DeliveryWaitIT {
     void when_failovers_are_listed_then_each_store_has_a_time_of_delivery() {
         registerEverywhere("times");
         Instant before = Instant.now().minusSeconds(1);
-        failover(centres.node("dc1"), "times", 21, "wait=all&" + longestWait());
-        JsonNode newest = centres.node("dc2").get("/v1/failovers").orThrow().get(0);
+        publish(centres.node("dc1"), "times", 21, "wait=all&" + longestWait());
+        JsonNode newest = centres.node("dc2").get("/v1/history").orThrow().get(0);
         assertThat(newest.path("to").asText()).isEqualTo("127.0.0.21:3306");
         for (String id : DataCentres.IDS) {
             for (String store : List.of("internal", "consul")) {
@@ -173,13 +173,13 @@ class DeliveryWaitIT {
         registerEverywhere("cli");
         String endpoint = centres.node("dc1").httpUri().toString();
         CliResult good = centres.group.cli(
-                "failover", "cli", "127.0.0.21:3306", "--wait", "all", "--timeout", "15s", "-e", endpoint);
+                "publish", "cli", "127.0.0.21:3306", "--wait", "all", "--timeout", "15s", "-e", endpoint);
         assertThat(good.stderr()).isEmpty();
         assertThat(good.stdout()).contains("committed").containsPattern("dc3 +consul +yes");
         centres.consul("dc3").pause();
         try {
             CliResult late = centres.group.cli(
-                    "failover", "cli", "127.0.0.22:3306", "--wait", "all", "--timeout", "3s", "-e", endpoint);
+                    "publish", "cli", "127.0.0.22:3306", "--wait", "all", "--timeout", "3s", "-e", endpoint);
             assertThat(late.exitCode()).isZero();
             assertThat(late.stderr()).contains("committed", "all", "3s");
             assertThat(late.stdout()).containsPattern("dc3 +internal +yes").containsPattern("dc3 +consul +no");

@@ -47,7 +47,7 @@ class DriftIT {
         group = HeliographGroup.builder()
                 .nodes("dc1")
                 .storeFor("dc1", withDrift(Stores.consul("alerting", alerting), "alert"))
-                // these report changes: they need no check in the duration of this test
+                // these stores notify the node of changes, so they need no periodic drift check in this test
                 .storeFor("dc1", Stores.consul("consul", consul))
                 .storeFor("dc1", Stores.zookeeper("zk", zookeeper))
                 .storeFor("dc1", withDrift(Stores.jdbc("maria", mariadb), "repair"))

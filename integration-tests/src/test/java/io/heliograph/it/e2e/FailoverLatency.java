@@ -7,7 +7,6 @@ import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.watch.KeyWatcher;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Map;
 
 /**
  * Measures how long failovers of one cluster take until they are acknowledged, readable and delivered to some stores.
@@ -37,29 +36,29 @@ final class FailoverLatency {
     }
 
     /** Changes the master without waiting for any store. */
-    void failOver() {
+    void publish() {
         number++;
-        node.put("/v1/clusters/" + alias, Map.of("master", master())).orThrow();
+        node.publish(alias, master()).orThrow();
     }
 
     void measureBaseline(Collection<KeyWatcher> all) {
-        failOver(all);
+        publish(all);
         for (int i = 0; i < FAILOVERS; i++) {
-            Duration took = failOver(all);
+            Duration took = publish(all);
             baseline = took.compareTo(baseline) > 0 ? took : baseline;
         }
     }
 
     void assertNotSlower(Collection<KeyWatcher> healthy) {
         for (int i = 0; i < FAILOVERS; i++) {
-            assertThat(failOver(healthy))
+            assertThat(publish(healthy))
                     .isLessThan(baseline.multipliedBy(FACTOR).plus(TOLERANCE));
         }
     }
 
-    private Duration failOver(Collection<KeyWatcher> watchers) {
+    private Duration publish(Collection<KeyWatcher> watchers) {
         long started = System.nanoTime();
-        failOver();
+        publish();
         watchers.forEach(watcher -> watcher.awaitMaster(master(), DataCentres.SOON));
         JsonResponse response = node.get("/v1/clusters/" + alias);
         assertThat(response.orThrow().path("master").asText()).isEqualTo(master());

@@ -17,7 +17,7 @@ class FullDiskIT {
 
     private static void submit(HeliographGroup group, HeliographNode except, String alias) {
         group.awaitLeaderAmong(group.others(except))
-                .put("/v1/clusters/" + alias, Map.of("master", "127.0.0.21:3306"))
+                .publish(alias, "127.0.0.21:3306")
                 .orThrow();
     }
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Runs the configurations in {@code docs/connect} with a real HAProxy: connections follow the master, and reach only one. */
+/** Runs the configurations in {@code docs/how-to/connect} with a real HAProxy: connections follow the master, and reach only one. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HaProxyIT {
 
@@ -96,7 +96,7 @@ class HaProxyIT {
         return followConsul(
                 centres.consul(id),
                 alias,
-                Documentation.blocks("docs/connect/haproxy-consul.md", "haproxy")
+                Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
                         .get(0));
     }
 
@@ -139,7 +139,7 @@ class HaProxyIT {
         return new Switch(cut.join(), reached);
     }
 
-    /** Between two connections, so that they do not use all CPU time. */
+    /** Pause between two connections, to limit the CPU time of the test. */
     private static void pause() {
         LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
     }
@@ -191,8 +191,7 @@ class HaProxyIT {
                     ProxyClient before = old.get(at);
                     switches.add(CompletableFuture.supplyAsync(() -> watch(proxy, before, next, started)));
                 }
-                leader.post("/v1/clusters/orders/failover", Map.of("master", next))
-                        .orThrow();
+                leader.put("/v1/clusters/orders/master", Map.of("master", next)).orThrow();
                 switches.stream().map(CompletableFuture::join).forEach(each -> {
                     cut.add(each.cut());
                     reached.add(each.reached());
@@ -221,7 +220,7 @@ class HaProxyIT {
             centres.consul("dc1").stop();
             assertThat(open.isClosedWithin(Duration.ofSeconds(2))).isFalse();
             assertThat(proxy.master()).contains(db1.address());
-            // the only server of a Consul can deny the service until it has read its log
+            // a single Consul server can report the service as missing until it has replayed its log
             centres.consul("dc1").restart();
             open.isClosedWithin(Duration.ofSeconds(2));
             proxy.awaitMaster(db1.address());
@@ -246,7 +245,7 @@ class HaProxyIT {
             proxy.awaitMaster(db1.address());
             ProxyClient open = ProxyClient.connect(proxy.port()).orElseThrow();
             proxy.process().reload();
-            centres.failover("shop", db2.address());
+            centres.publish("shop", db2.address());
             proxy.awaitMaster(db2.address());
             assertThat(open.isClosedWithin(Duration.ofSeconds(10))).isTrue();
         }
@@ -260,7 +259,7 @@ class HaProxyIT {
             centres.register("pg", one.address());
             try (Proxy proxy = followConsul("dc3", "pg")) {
                 await("a master").atMost(SOON).until(() -> isOpen(proxy.port()));
-                String configuration = Documentation.blocks("docs/connect/pgbouncer.md", "ini")
+                String configuration = Documentation.blocks("docs/how-to/connect/pgbouncer.md", "ini")
                         .get(0)
                         .replace("port=5432", "port=" + proxy.port() + " dbname=" + databaseOf(one));
                 try (PgBouncer bouncer = PgBouncer.start(configuration, one.user(), one.password());
@@ -270,7 +269,7 @@ class HaProxyIT {
                     assertThat(portOf(busy)).isEqualTo(one.port());
                     assertThat(portOf(idle)).isEqualTo(one.port());
 
-                    centres.failover("pg", two.address());
+                    centres.publish("pg", two.address());
 
                     await("the end of the transaction").atMost(SOON).until(() -> !busy.isValid(0));
                     await("the new master").atMost(SOON).ignoreExceptions().until(() -> {
@@ -309,8 +308,8 @@ class HaProxyIT {
     }
 
     /** The configuration without Consul. */
-    private static Proxy askNodes(HeliographGroup group, TestCredentials credentials, boolean withFence) {
-        List<String> blocks = Documentation.blocks("docs/connect/haproxy.md", "haproxy");
+    private static Proxy pollNodes(HeliographGroup group, TestCredentials credentials, boolean withFence) {
+        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy.md", "haproxy");
         int port = FreePorts.next();
         String configuration = blocks.get(0);
         if (withFence) {
@@ -346,7 +345,7 @@ class HaProxyIT {
                 HeliographGroup group = HeliographGroup.builder()
                         .withAuthentication(credentials)
                         .start();
-                Proxy proxy = askNodes(group, credentials, false)) {
+                Proxy proxy = pollNodes(group, credentials, false)) {
             group.awaitLeader()
                     .put("/v1/clusters/orders", Map.of("master", db1.address()))
                     .orThrow();
@@ -358,7 +357,7 @@ class HaProxyIT {
                 try (ProxyClient old = ProxyClient.connect(proxy.port()).orElseThrow()) {
                     HeliographNode leader = group.awaitLeader();
                     long started = System.nanoTime();
-                    leader.post("/v1/clusters/orders/failover", Map.of("master", next))
+                    leader.put("/v1/clusters/orders/master", Map.of("master", next))
                             .orThrow();
                     Switch seen = watch(proxy, old, next, started);
                     cut.add(seen.cut());
@@ -368,11 +367,11 @@ class HaProxyIT {
             report("old connection cut, without Consul", cut);
             report("new master reached, without Consul", reached);
 
-            // the node that HAProxy asks first
+            // the node that HAProxy polls first
             group.node("dc1").kill9();
             String other = FAILOVERS / 3 % 2 == 0 ? db2.address() : db1.address();
             group.awaitLeader()
-                    .post("/v1/clusters/orders/failover", Map.of("master", other))
+                    .put("/v1/clusters/orders/master", Map.of("master", other))
                     .orThrow();
             proxy.awaitMaster(other);
         }
@@ -386,8 +385,8 @@ class HaProxyIT {
                 HeliographGroup group = HeliographGroup.builder()
                         .withAuthentication(credentials)
                         .start();
-                Proxy open = askNodes(group, credentials, false);
-                Proxy fenced = askNodes(group, credentials, true)) {
+                Proxy open = pollNodes(group, credentials, false);
+                Proxy fenced = pollNodes(group, credentials, true)) {
             group.awaitLeader()
                     .put("/v1/clusters/orders", Map.of("master", db1.address()))
                     .orThrow();
@@ -410,7 +409,7 @@ class HaProxyIT {
 
     /** The configuration with Consul that closes if no node is ready. */
     private static String withLease(HeliographGroup group, TestCredentials credentials) {
-        List<String> blocks = Documentation.blocks("docs/connect/haproxy-consul.md", "haproxy");
+        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy");
         String servers = "  server-template";
         assertThat(blocks.get(0)).contains(servers);
         String configuration = blocks.get(0).replace(servers, blocks.get(2) + servers) + "\n" + blocks.get(1);
@@ -425,14 +424,14 @@ class HaProxyIT {
 
     @Order(WITH_OWN_GROUP)
     @Test
-    void when_a_data_centre_is_isolated_then_its_proxies_close_on_request() {
+    void when_a_data_centre_is_isolated_then_its_proxies_reject_connections_if_configured_to() {
         centres.close();
         try (TestCredentials credentials = new TestCredentials();
                 ConsulServer plain = ConsulServer.start("plain");
                 ConsulServer blank = ConsulServer.start("blank")) {
             Map<String, Object> store = Stores.consul("blank", blank);
             store.put("blank-without-quorum", "3s");
-            String documented = Documentation.blocks("docs/connect/haproxy-consul.md", "haproxy")
+            String documented = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
                     .get(0);
             try (HeliographGroup group = HeliographGroup.builder()
                             .withAuthentication(credentials)

@@ -104,21 +104,21 @@ class HooksIT {
     }
 
     @Test
-    void when_a_master_is_published_then_new_and_known_clusters_change_and_late_calls_do_not() throws Exception {
+    void when_a_master_is_published_then_new_and_known_clusters_change_unless_the_call_is_stale() throws Exception {
         assertDone(publish("a:b@c~1,d", "127.0.0.1:3306"));
         assertMaster("a:b@c~1,d", "127.0.0.1:3306");
 
         assertDone(publish("orders", "127.0.0.1:3306", "7"));
         assertDone(publish("orders", "127.0.0.2:3306", "8"));
         assertDone(publish("orders", "127.0.0.2:3306", "8"));
-        CliResult late = publish("orders", "127.0.0.1:3306", "7");
-        assertThat(late.exitCode()).isEqualTo(1);
-        assertThat(late.stderr()).contains("rejected: ").contains("generation 8");
+        CliResult stale = publish("orders", "127.0.0.1:3306", "7");
+        assertThat(stale.exitCode()).isEqualTo(1);
+        assertThat(stale.stderr()).contains("rejected: ").contains("generation 8");
         assertMaster("orders", "127.0.0.2:3306");
     }
 
     @Test
-    void when_usage_or_address_is_invalid_then_one_line_says_so() throws Exception {
+    void when_usage_or_address_is_invalid_then_the_error_is_one_line() throws Exception {
         for (String[] arguments : new String[][] {
             {"orders"},
             {"", "db:1"},
@@ -153,7 +153,7 @@ class HooksIT {
     }
 
     @Test
-    void when_the_token_is_revoked_then_the_call_ends_at_once_and_says_so() throws Exception {
+    void when_the_token_is_revoked_then_the_hook_fails_at_once_and_names_the_token() throws Exception {
         Path revoked = Files.createDirectory(directory.resolve("revoked"));
         for (String file : List.of("cli.yaml", "ca.pem")) {
             Files.copy(directory.resolve(file), revoked.resolve(file));
@@ -170,8 +170,8 @@ class HooksIT {
     /** The line that {@code import-config} prints. orchestrator sets the variables, and runs it with a shell. */
     @Test
     void when_orchestrator_runs_the_imported_line_then_the_successor_is_published() throws Exception {
-        String imported =
-                Documentation.blocks("docs/connect/orchestrator.md", "json").get(0);
+        String imported = Documentation.blocks("docs/how-to/connect/orchestrator.md", "json")
+                .get(0);
         String line = new ObjectMapper()
                 .readTree(imported)
                 .path("PostMasterFailoverProcesses")
@@ -193,7 +193,7 @@ class HooksIT {
         HttpServer patroni = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         int[] requests = {0};
         patroni.createContext("/primary", exchange -> {
-            // the lock of the leader can follow later, and the promotion takes a while
+            // Patroni may take the leader lock after the callback, and the promotion completes later still
             requests[0]++;
             String server = requests[0] > 4
                     ? "\"role\": \"master\", \"timeline\": 5"

@@ -3,15 +3,19 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.servers.ProcessHost;
 import io.heliograph.it.servers.TestDirectory;
 import io.heliograph.testing.FreePorts;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -36,7 +40,7 @@ class InitIT {
 
     private CliResult init() {
         List<String> command = new ArrayList<>(
-                List.of("init", "--cluster", "orders", "--directory", files().toString(), "--data-dir", "data"));
+                List.of("init", "--group", "orders", "--directory", files().toString(), "--data-dir", "data"));
         command.addAll(nodes);
         return done(Distribution.cli(command));
     }
@@ -65,6 +69,17 @@ class InitIT {
                 List.of(words), Map.of("XDG_CONFIG_HOME", directory.path().toString()));
     }
 
+    /** The revision of each cluster, by alias. */
+    private Map<String, Long> revisions() throws IOException {
+        Map<String, Long> revisions = new HashMap<>();
+        for (JsonNode cluster : new ObjectMapper()
+                .readTree(done(command("cluster", "list", "-o", "json")).stdout())) {
+            revisions.put(
+                    cluster.path("alias").asText(), cluster.path("revision").asLong());
+        }
+        return revisions;
+    }
+
     private void awaitVoters(int count) {
         await().atMost(DataCentres.SOON)
                 .until(() -> command("member", "list", "-o", "json").stdout().split("\"voting\" ?: ?true", -1).length
@@ -80,7 +95,21 @@ class InitIT {
                 "bootstrap", "--config", files().resolve("dc1/heliograph.yaml").toString())));
         List.of("dc1", "dc2", "dc3").forEach(this::start);
         awaitVoters(3);
-        done(command("cluster", "set", "shop", "127.0.0.1:3306", "--wait", "all"));
+        done(command("cluster", "add", "shop", "127.0.0.1:3306", "--wait", "all"));
+
+        done(command("cluster", "add", "users", "127.0.0.3:3306", "--wait", "all"));
+
+        Map<String, Long> before = revisions();
+        CliResult one = done(command("-c", "submit-masters-to-kv-stores", "-alias", "shop"));
+        assertThat(one.stdout()).contains("mysql/master/shop:127.0.0.1:3306").doesNotContain("users");
+        Map<String, Long> afterOne = revisions();
+        assertThat(afterOne.get("shop")).isGreaterThan(before.get("shop"));
+        assertThat(afterOne.get("users")).isEqualTo(before.get("users"));
+
+        CliResult all = done(command("-c", "submit-masters-to-kv-stores"));
+        assertThat(all.stdout()).contains("mysql/master/shop:127.0.0.1:3306", "mysql/master/users:127.0.0.3:3306");
+        assertThat(revisions()).hasSize(2).allSatisfy((alias, revision) -> assertThat(revision)
+                .isGreaterThan(afterOne.get(alias)));
 
         newNode("dc4");
         List<String> next = init().stdout().lines().toList();
@@ -92,10 +121,10 @@ class InitIT {
         start("dc4");
         awaitVoters(4);
 
-        done(command("failover", "shop", "127.0.0.2:3306", "--wait", "all"));
+        done(command("publish", "shop", "127.0.0.2:3306", "--wait", "all"));
         assertThat(servers).allSatisfy(server -> assertThat(server.output().lines())
                 // a busy machine can cause an election
-                .filteredOn(line -> !line.contains("this node no longer leads"))
+                .filteredOn(line -> !line.contains("Stepping down as leader"))
                 // or delay the first handshake of a process, which is repeated
                 .filteredOn(line -> !line.contains("handshake timed out after"))
                 .noneMatch(line -> line.contains("WARN") || line.contains("ERROR")));

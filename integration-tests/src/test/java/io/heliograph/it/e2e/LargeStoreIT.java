@@ -32,7 +32,7 @@ class LargeStoreIT {
             Base64.getEncoder().encodeToString("x".repeat(1000).getBytes(StandardCharsets.UTF_8));
 
     @Test
-    void when_others_fill_the_path_of_our_keys_then_drift_is_still_repaired() throws Exception {
+    void when_other_applications_fill_the_path_of_our_keys_then_drift_is_still_repaired() throws Exception {
         try (ConsulServer consul = ConsulServer.start("dc1");
                 HeliographGroup group = HeliographGroup.builder()
                         .nodes("dc1")
@@ -61,11 +61,11 @@ class LargeStoreIT {
     }
 
     @Test
-    void when_others_store_large_values_beside_our_masters_then_drift_is_still_repaired() throws Exception {
+    void when_other_applications_store_large_values_beside_our_masters_then_drift_is_still_repaired() throws Exception {
         try (NodeWithAllStores stores =
                 NodeWithAllStores.start((name, config) -> withFrequentChecks(config), group -> group)) {
-            stores.set("a", "127.0.0.21:3306");
-            stores.set("z?wait=all&" + longestWait(), "127.0.0.22:3306");
+            stores.publish("a", "127.0.0.21:3306");
+            publishEverywhere(stores, "127.0.0.22:3306");
             for (String store : List.of("zk", "maria", "pg")) {
                 fill(Objects.requireNonNull(stores.stores().get(store)));
             }
@@ -82,7 +82,7 @@ class LargeStoreIT {
                                     "127.0.0.21:3306"::equals);
                 }
             }
-            stores.set("z?wait=all&" + longestWait(), "127.0.0.23:3306");
+            publishEverywhere(stores, "127.0.0.23:3306");
 
             for (TestStore store : stores.stores().values()) {
                 assertThat(store.entries("mysql/master/z").get("mysql/master/z").value())
@@ -121,5 +121,11 @@ class LargeStoreIT {
                     .collect(Collectors.joining(",", "[", "]"));
             consul.call("PUT", "/v1/txn", operations);
         }
+    }
+
+    private static void publishEverywhere(NodeWithAllStores stores, String master) {
+        stores.node()
+                .put("/v1/clusters/z/master?wait=all&" + longestWait(), Map.of("master", master, "register", true))
+                .orThrow();
     }
 }

@@ -27,23 +27,26 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rows of the decision table with three MariaDB servers: the nodes find out who the master is, without any hook. */
+/** Rows of the decision table with three MariaDB servers: the nodes detect the master without a hook. */
 class MariaDbTopologyIT {
 
     private static final Duration SOON = Patience.seconds(20);
 
     @RegisterExtension
     static final SharedGroup NODES = new SharedGroup(() -> HeliographGroup.builder()
+            .snapshotAfterFailover(Duration.ofMillis(500))
             .topology(Map.of(
-                    "interval", "1s", "blank-after", "5s", "mysql", MariaDbReplicas.login(MariaDbReplicas.OBSERVER))));
+                    "interval", "1s", "blank-after", "5s", "mysql", MariaDbReplicas.login(MariaDbReplicas.MONITOR))));
 
     @TempDir
     private Path directory;
@@ -56,10 +59,9 @@ class MariaDbTopologyIT {
         databases = MariaDbReplicas.start(3);
         group = NODES.get();
         group.awaitLeader()
-                .put("/v1/clusters/orders", Map.of("master", address(1)))
-                .orThrow();
-        group.awaitLeader()
-                .put("/v1/clusters/orders/watch", Map.of("servers", List.of(address(1), address(2), address(3))))
+                .put(
+                        "/v1/clusters/orders",
+                        Map.of("master", address(1), "servers", List.of(address(1), address(2), address(3))))
                 .orThrow();
         awaitEligible(2, 3);
     }
@@ -81,14 +83,14 @@ class MariaDbTopologyIT {
         databases.run(number, statements);
     }
 
-    private JsonNode watch() {
-        return group.awaitLeader().get("/v1/clusters/orders/watch").body();
+    private JsonNode topology() {
+        return group.awaitLeader().get("/v1/clusters/orders/topology").body();
     }
 
     private void awaitEligible(int... numbers) {
         await("eligible replicas").atMost(SOON).untilAsserted(() -> {
             List<String> eligible = new ArrayList<>();
-            watch().path("servers").forEach(server -> {
+            topology().path("servers").forEach(server -> {
                 if (server.path("known").asBoolean()) {
                     eligible.add(server.path("server").asText());
                 }
@@ -102,8 +104,8 @@ class MariaDbTopologyIT {
 
     private void awaitCondition(String condition) {
         await(condition).atMost(SOON).untilAsserted(() -> assertThat(
-                        watch().path("condition").asText())
-                .as(() -> watch().toString())
+                        topology().path("condition").asText())
+                .as(() -> topology().toString())
                 .isEqualTo(condition));
     }
 
@@ -111,8 +113,8 @@ class MariaDbTopologyIT {
         await("master " + number)
                 .atMost(SOON)
                 .pollInterval(Duration.ofMillis(20))
-                .untilAsserted(() -> assertThat(watch().path("master").asText())
-                        .as(() -> watch().toString())
+                .untilAsserted(() -> assertThat(topology().path("master").asText())
+                        .as(() -> topology().toString())
                         .isEqualTo(address(number)));
     }
 
@@ -121,23 +123,24 @@ class MariaDbTopologyIT {
     void when_the_master_dies_and_a_replica_is_promoted_then_it_is_published_and_the_old_one_never_again()
             throws Exception {
         server(1).stop();
-        awaitCondition("master-gone");
+        awaitCondition("dead-master");
         databases.promote(2);
-        awaitCondition("writable-without-proof");
-        assertThat(watch().path("master").asText()).isEqualTo(address(1));
+        awaitCondition("unconfirmed-promotion");
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
 
         long started = System.nanoTime();
-        databases.follow(3, 2);
+        databases.repoint(3, 2);
         awaitMaster(2);
         System.out.printf(
-                "MariaDB: published %d ms after the first replica follows%n",
+                "MariaDB: published %d ms after the first replica was repointed%n",
                 (System.nanoTime() - started) / 1_000_000);
+        MasterChanges.assertRecorded(group, "detected", address(2));
         awaitEligible(3);
 
         server(1).restart(); // writable
-        awaitCondition("second-writable");
-        assertThat(watch().path("master").asText()).isEqualTo(address(2));
-        databases.follow(1, 2);
+        awaitCondition("split-brain");
+        assertThat(topology().path("master").asText()).isEqualTo(address(2));
+        databases.repoint(1, 2);
         awaitCondition("none");
         awaitEligible(1, 3);
     }
@@ -151,35 +154,35 @@ class MariaDbTopologyIT {
         awaitCondition("none");
 
         server(1).pause();
-        awaitCondition("master-out-of-sight");
+        awaitCondition("unreachable-master");
         server(1).resume();
         awaitCondition("none");
 
-        databases.promote(3); // a copy for tests
-        awaitCondition("second-writable");
+        databases.promote(3); // detached, as for a test copy
+        awaitCondition("split-brain");
         server(1).stop();
-        awaitCondition("writable-without-proof");
-        assertThat(watch().path("master").asText()).isEqualTo(address(1));
+        awaitCondition("unconfirmed-promotion");
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
         databases.promote(2);
-        databases.follow(3, 2);
+        databases.repoint(3, 2);
         awaitMaster(2);
     }
 
     /** Rows 7 and 16. */
     @Test
     void when_the_master_changes_as_planned_or_rejects_logins_then_only_the_change_is_published() throws Exception {
-        // a right ends with the connection, which the nodes keep for a minute
+        // a revoked global privilege stays in effect on open connections, which the nodes keep for a minute
         run(1, "set sql_log_bin = 0", "revoke slave monitor on *.* from helio@'%'", "kill user helio");
-        awaitCondition("master-unclear");
-        assertThat(watch().path("servers").toString()).contains("slave monitor");
+        awaitCondition("master-probe-failed");
+        assertThat(topology().path("servers").toString()).contains("slave monitor");
         run(1, "set sql_log_bin = 0", "grant slave monitor on *.* to helio@'%'");
         awaitCondition("none");
 
         run(1, "set global read_only = 1");
         databases.promote(2);
-        databases.follow(1, 2);
+        databases.repoint(1, 2);
         awaitMaster(2);
-        databases.follow(3, 2);
+        databases.repoint(3, 2);
         awaitCondition("none");
         awaitEligible(1, 3);
     }
@@ -190,20 +193,41 @@ class MariaDbTopologyIT {
         server(1).stop();
         server(3).stop();
         databases.replace(2);
-        awaitCondition("writable-without-data");
+        awaitCondition("stale-writable-server");
+        // server 2 is writable, so a hook that fell back to publish would succeed
+        assertThat(runHook("orders", address(2))).isEqualTo(4);
         server(3).restart();
         run(3, "stop slave", "reset slave all");
         server(3).restart();
         await("empty keys").atMost(SOON).until(this::isBlank);
-        assertThat(watch().path("master").asText()).isEqualTo(address(1));
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
 
         databases.replace(1);
-        awaitCondition("other-server");
+        awaitCondition("identity-changed");
         assertThat(isBlank()).isTrue();
     }
 
-    private JsonResponse name(String master) {
-        return group.awaitLeader().post("/v1/clusters/orders/observe", Map.of("master", master));
+    @Test
+    void when_a_read_only_or_dead_server_is_published_then_it_is_refused_unless_forced() throws Exception {
+        CliResult readOnly = cli("publish", "orders", address(2));
+        assertThat(readOnly.exitCode()).as(readOnly.toString()).isEqualTo(1);
+        assertThat(readOnly.stderr()).contains(address(2) + " is read-only", "--force");
+
+        server(3).stop();
+        CliResult dead = cli("publish", "orders", address(3));
+        assertThat(dead.exitCode()).as(dead.toString()).isEqualTo(1);
+        assertThat(dead.stderr()).contains(address(3), "reach", "--force");
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
+
+        for (int number : new int[] {2, 3}) {
+            CliResult forced = cli("publish", "orders", address(number), "--force");
+            assertThat(forced.exitCode()).as(forced.toString()).isZero();
+            assertThat(forced.stdout()).contains("mysql/master/orders = " + address(number));
+        }
+    }
+
+    private JsonResponse reportPromotion(String master) {
+        return group.awaitLeader().post("/v1/clusters/orders/promotion", Map.of("master", master));
     }
 
     /** Returns the exit code. */
@@ -218,59 +242,59 @@ class MariaDbTopologyIT {
     }
 
     @Test
-    void when_a_hook_names_a_server_then_it_hears_whether_that_is_published() throws Exception {
+    void when_a_hook_reports_a_promotion_then_the_server_is_published_only_if_the_check_passes() throws Exception {
         run(1, "set global read_only = 1");
-        run(2, "stop slave", "reset slave all", "set global read_only = 0"); // a copy
+        run(2, "stop slave", "reset slave all", "set global read_only = 0"); // detached
         run(1, "set global read_only = 0");
-        awaitCondition("second-writable");
-        assertThat(name(address(3)).status()).isEqualTo(409);
-        assertThat(name(address(3)).body().path("detail").asText()).contains("is read-only");
+        awaitCondition("split-brain");
+        JsonResponse refused = reportPromotion(address(3));
+        assertThat(refused.status()).isEqualTo(409);
+        assertThat(refused.body().path("detail").asText()).contains("is read-only");
         assertThat(runHook(address(1), address(3))).isEqualTo(4);
 
         server(1).stop();
-        run(3, "stop slave", "set global read_only = 0"); // it still names its source
-        assertThat(name(address(3).replace("127.0.0.1", "localhost")).status()).isEqualTo(200);
-        assertThat(watch().path("master").asText()).isEqualTo(address(3));
+        run(3, "stop slave", "set global read_only = 0"); // its source is still configured
+        assertThat(reportPromotion(address(3).replace("127.0.0.1", "localhost")).status())
+                .isEqualTo(200);
+        assertThat(topology().path("master").asText()).isEqualTo(address(3));
     }
 
     @Test
-    void when_everything_moves_to_a_server_that_is_not_watched_then_it_is_published_after_that() throws Exception {
+    void when_an_unmonitored_server_is_promoted_then_it_is_published_once_it_is_monitored() throws Exception {
         databases.add();
         run(1, "set global read_only = 1");
         databases.promote(4);
-        databases.follow(2, 4);
-        databases.follow(3, 4);
-        databases.follow(1, 4);
+        databases.repoint(2, 4);
+        databases.repoint(3, 4);
+        databases.repoint(1, 4);
         awaitCondition("master-read-only");
         await().atMost(SOON)
-                .untilAsserted(() -> assertThat(watch().path("message").asText())
+                .untilAsserted(() -> assertThat(topology().path("message").asText())
                         .contains(address(4) + " seems to be the new master"));
         group.awaitLeader()
-                .put(
-                        "/v1/clusters/orders/watch",
-                        Map.of("servers", List.of(address(1), address(2), address(3), address(4))))
+                .patch("/v1/clusters/orders", Map.of("addServers", List.of(address(4))))
                 .orThrow();
         awaitMaster(4);
         awaitCondition("none");
         awaitEligible(1, 2, 3);
     }
 
-    /** Whoever gets the login of a node could use it at another database server. */
+    /** A rogue server that received the monitoring login could use it on the real database servers. */
     @Test
-    void when_somebody_names_a_server_that_no_administrator_has_named_then_no_node_connects_to_it() throws Exception {
+    void when_a_request_names_a_server_that_no_administrator_added_then_no_node_connects_to_it() throws Exception {
         try (ServerSocket trap = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.9"))) {
             String address = "127.0.0.9:" + trap.getLocalPort();
             HeliographNode node = group.awaitLeader();
             run(2, "stop slave", "change master to master_host='127.0.0.9', master_port=" + trap.getLocalPort());
-            JsonNode check = node.post("/v1/clusters/orders/switch", Map.of("to", address, "check", true))
+            JsonNode check = node.post("/v1/clusters/orders/switchover", Map.of("candidate", address, "dryRun", true))
                     .orThrow();
-            assertThat(check.path("problems").toString()).contains(address + " is not one of the watched servers");
-            assertThat(name(address).body().path("detail").asText())
-                    .contains(address + " was named, but is not watched");
-            node.post("/v1/clusters/orders/failover", Map.of("master", address)).orThrow();
-            node.post("/v1/clusters/new/failover", Map.of("master", address, "register", true))
+            assertThat(check.path("blockers").toString()).contains(address + " is not one of the monitored servers");
+            assertThat(reportPromotion(address).body().path("detail").asText())
+                    .contains(address + " was reported as promoted, but is not monitored");
+            node.put("/v1/clusters/orders/master", Map.of("master", address)).orThrow();
+            node.put("/v1/clusters/new/master", Map.of("master", address, "register", true))
                     .orThrow();
-            awaitCondition("master-not-watched");
+            awaitCondition("master-unmonitored");
             trap.setSoTimeout(5_000);
             assertThatThrownBy(trap::accept).isInstanceOf(SocketTimeoutException.class);
         }
@@ -285,8 +309,8 @@ class MariaDbTopologyIT {
                 .isEmpty();
     }
 
-    /** Until the server rejects more connections. */
-    private void connectOften(List<Connection> all) {
+    /** Opens connections until the server rejects one. */
+    private void exhaustConnections(List<Connection> all) {
         try {
             while (all.size() < 100) {
                 all.add(DriverManager.getConnection(
@@ -302,7 +326,7 @@ class MariaDbTopologyIT {
     void when_the_master_is_dead_for_long_then_its_keys_are_empty_until_it_returns() throws Exception {
         server(1).stop();
         await("empty keys").atMost(SOON).until(this::isBlank);
-        assertThat(watch().path("master").asText()).isEqualTo(address(1));
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
         await("empty keys in the store").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
                         .get("/v1/kv?store=internal&prefix=mysql/master/orders/hostname")
                         .body()
@@ -318,14 +342,14 @@ class MariaDbTopologyIT {
         awaitCondition("none");
 
         List<Connection> all = new ArrayList<>();
-        connectOften(all);
+        exhaustConnections(all);
         try (Statement statement = all.get(0).createStatement()) {
             // otherwise, a node can take one of the connections that become free
             statement.execute("set global max_connections = 10");
             statement.execute("kill user helio");
         }
-        awaitCondition("master-unclear");
-        assertThat(watch().toString()).contains("Too many connections");
+        awaitCondition("master-probe-failed");
+        assertThat(topology().toString()).contains("Too many connections");
         assertThat(isBlank()).isFalse();
         for (Connection each : all) {
             each.close();
@@ -336,71 +360,88 @@ class MariaDbTopologyIT {
     /** Rows 13, 14 and 15. */
     @Test
     void when_servers_form_a_chain_or_a_ring_then_the_master_stays() throws Exception {
-        databases.follow(3, 2);
+        databases.repoint(3, 2);
         awaitCondition("none");
-        databases.follow(1, 2);
+        databases.repoint(1, 2);
         run(1, "set global read_only = 0");
         awaitCondition("none");
         run(2, "set global read_only = 0");
         awaitCondition("writable-replica");
-        assertThat(watch().path("master").asText()).isEqualTo(address(1));
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
     }
 
-    /** Finds the servers, with the same answer to each question. */
-    private CliResult watchFrom(String answer, String... servers) {
+    private void stopMonitoring() {
+        group.awaitLeader()
+                .patch("/v1/clusters/orders", Map.of("monitor", false))
+                .orThrow();
+    }
+
+    private CliResult cli(String... arguments) {
+        return Distribution.cli(
+                List.of(arguments),
+                Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
+    }
+
+    /** Runs {@code cluster add --discover}, and gives the same answer to each prompt. */
+    private CliResult discover(String answer, int first, int... others) {
         return Distribution.run(
                 List.of(
                         "sh",
                         "-c",
-                        "yes " + answer + " | " + Distribution.script() + " cluster watch orders -e "
-                                + group.awaitLeader().httpUri() + " --from " + String.join(" --from ", servers)),
+                        "yes " + answer + " | " + Distribution.script() + " cluster add orders " + address(first)
+                                + " --discover -e " + group.awaitLeader().httpUri()
+                                + Arrays.stream(others)
+                                        .mapToObj(number -> " --server " + address(number))
+                                        .collect(Collectors.joining())),
                 Map.of());
     }
 
     @Test
-    void when_the_servers_are_not_known_then_they_are_found_and_each_is_watched_once() {
-        group.awaitLeader().delete("/v1/clusters/orders/watch").orThrow();
-        CliResult asked = watchFrom("n", address(2), address(3));
+    void when_the_servers_are_not_known_then_they_are_discovered_and_each_is_monitored_once() {
+        stopMonitoring();
+        CliResult asked = discover("n", 2, 3);
         assertThat(asked.exitCode()).isEqualTo(1);
-        assertThat(asked.stdout()).contains("Log in there to find out?", address(1), "Watch these 2 servers");
-        assertThat(asked.stderr()).contains("nobody has asked " + address(1), "nothing changed");
-        assertThat(group.awaitLeader().get("/v1/clusters/orders/watch").status())
+        assertThat(asked.stdout()).contains("Log in to probe them?", address(1), "Monitor these 2 servers");
+        assertThat(asked.stderr()).contains(address(1) + " was not probed", "nothing changed");
+        assertThat(group.awaitLeader().get("/v1/clusters/orders/topology").status())
                 .isEqualTo(404);
 
-        assertThat(watchFrom("y", address(2), address(3)).exitCode()).isZero();
+        assertThat(discover("y", 2, 3).exitCode()).isZero();
         awaitEligible(2, 3);
         awaitCondition("none");
 
         String other = address(2).replace("127.0.0.1", "localhost");
         group.awaitLeader()
-                .put("/v1/clusters/orders/watch", Map.of("servers", List.of(address(1), address(2), address(3), other)))
+                .patch("/v1/clusters/orders", Map.of("addServers", List.of(other)))
                 .orThrow();
-        await("one server with two names").atMost(SOON).until(() -> watch().toString()
-                .contains("is the same server as " + address(2)));
+        await("one server with two names")
+                .atMost(SOON)
+                .until(() -> topology().toString().contains("is the same server as " + address(2)));
         awaitCondition("none");
     }
 
     @Test
-    void when_only_the_master_is_named_then_all_replicas_are_found_and_none_is_dropped_silently() throws Exception {
-        String url = group.awaitLeader().httpUri().toString();
-        group.awaitLeader().delete("/v1/clusters/orders/watch").orThrow();
-        assertThat(watchFrom("y", address(1)).stderr()).contains(address(1) + " has 2 replicas, but only 0 were found");
-        databases.grantMoves(1);
-        CliResult all = watchFrom("y", address(1));
-        assertThat(all.stderr()).contains("helio@% log in from everywhere").doesNotContain("were found");
-        assertThat(watch().path("servers")).hasSize(3);
+    void when_only_the_master_is_named_then_all_replicas_are_discovered_and_none_is_dropped_silently()
+            throws Exception {
+        stopMonitoring();
+        assertThat(discover("y", 1).stderr()).contains(address(1) + " has 2 replicas, but only 0 were found");
+        databases.grantAdminPrivileges(1);
+        CliResult all = discover("y", 1);
+        assertThat(all.stderr()).contains("helio@% can log in from any host").doesNotContain("were found");
+        assertThat(topology().path("servers")).hasSize(3);
 
-        databases.follow(3, 2);
-        databases.grantMoves(2);
-        group.awaitLeader().delete("/v1/clusters/orders/watch").orThrow();
-        assertThat(watchFrom("y", address(1)).exitCode()).isZero();
-        assertThat(watch().path("servers")).hasSize(3);
+        databases.repoint(3, 2);
+        databases.grantAdminPrivileges(2);
+        stopMonitoring();
+        assertThat(discover("y", 1).exitCode()).isZero();
+        assertThat(topology().path("servers")).hasSize(3);
         server(3).stop();
-        assertThat(watchFrom("y", address(1)).stdout()).contains("did not respond; it stays watched");
-        assertThat(watch().path("servers")).hasSize(3);
-        assertThat(group.cli("cluster", "watch", "orders", "-e", url, address(1), address(2))
-                        .stderr())
-                .contains("no longer watched: ");
+        assertThat(discover("y", 1).stdout()).contains("did not respond; it stays monitored");
+        assertThat(topology().path("servers")).hasSize(3);
+        CliResult removed = cli("cluster", "configure", "orders", "--remove-server", address(3));
+        assertThat(removed.exitCode()).as(removed.toString()).isZero();
+        assertThat(topology().path("servers").findValuesAsText("server"))
+                .containsExactlyInAnyOrder(address(1), address(2));
     }
 
     @Test
@@ -413,7 +454,7 @@ class MariaDbTopologyIT {
             browser.run(open + ".click()");
             await("the servers")
                     .atMost(SOON)
-                    .until(() -> browser.text().contains("receives from " + address(1))
+                    .until(() -> browser.text().contains("replicates from " + address(1))
                             && browser.text().contains("dc1, dc2, dc3"));
             assertThat(browser.text())
                     .contains(address(1) + " (master)", "writable", "read-only", "the master is published");
@@ -422,7 +463,7 @@ class MariaDbTopologyIT {
             browser.run("document.getElementById('dialog-yes').click()");
 
             server(1).stop();
-            await("the condition").atMost(SOON).until(() -> browser.text().contains("master-gone"));
+            await("the condition").atMost(SOON).until(() -> browser.text().contains("dead-master"));
             await("empty keys").atMost(SOON).until(() -> browser.text().contains("keys are empty"));
             Files.write(directory.resolve("condition.png"), browser.screenshot());
             assertThat(browser.consoleMessages()).isEmpty();

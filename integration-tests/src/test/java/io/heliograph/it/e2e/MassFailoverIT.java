@@ -17,19 +17,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile. */
+/** A network switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile. */
 class MassFailoverIT {
 
     private static final int CLUSTERS = 300;
     private static final int HOOKS = 50;
 
-    /** As hooks do: each node in turn, until one accepts. */
+    /** Tries each node in turn until one accepts the write, as the hooks do. */
     private static void publish(List<HeliographNode> nodes, int cluster, String master) {
         await("c" + cluster).atMost(DataCentres.SOON).until(() -> {
             for (HeliographNode node : nodes) {
                 try {
-                    JsonResponse response =
-                            node.post("/v1/clusters/c" + cluster + "/failover", Map.of("master", master));
+                    JsonResponse response = node.put("/v1/clusters/c" + cluster + "/master", Map.of("master", master));
                     if (response.status() == 200) {
                         return true;
                     }

@@ -158,14 +158,13 @@ class MembersIT {
             lost.get(0).wipeData();
 
             String config = survivor.configFile().toString();
-            CliResult wrong =
-                    group.cli("snapshot", "restore", "-f", config, "--survivor", "--give-up-the-old-group-of", "other");
+            CliResult wrong = group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "other");
             assertThat(wrong.exitCode()).isEqualTo(2);
             assertThat(group.cli("snapshot", "restore", "-f", config, "--survivor")
                             .exitCode())
                     .isEqualTo(2);
-            CliResult restored = group.cli(
-                    "snapshot", "restore", "-f", config, "--survivor", "--give-up-the-old-group-of", "orders");
+            CliResult restored =
+                    group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "orders");
             assertThat(restored.exitCode()).as(restored.stderr()).isZero();
             assertThat(restored.stdout()).containsPattern("epoch\\W+2\\b").contains("raft.before-1");
 
@@ -216,7 +215,7 @@ class MembersIT {
 
     /** Restores the saved snapshot on a node: rejected while it has a log, accepted after a wipe. */
     private static void inspectAndRestore(HeliographGroup group, Path saved) throws IOException {
-        CliResult inspected = group.cli("snapshot", "inspect", saved.toString(), "--cluster", "orders");
+        CliResult inspected = group.cli("snapshot", "inspect", saved.toString(), "--group", "orders");
         assertThat(inspected.stdout()).containsPattern("epoch +1\\b").containsPattern("clusters +1\\b");
         HeliographNode node = group.nodes().iterator().next();
         group.nodes().forEach(HeliographNode::kill9);
@@ -227,7 +226,7 @@ class MembersIT {
             node.configFile().toString(),
             "--file",
             saved.toString(),
-            "--give-up-the-old-group-of",
+            "--abandon-group",
             "orders"
         };
         CliResult rejected = group.cli(restore);
@@ -243,7 +242,7 @@ class MembersIT {
         byte[] bytes = Files.readAllBytes(saved);
         bytes[bytes.length / 2] ^= 1;
         Files.write(saved, bytes);
-        CliResult damaged = group.cli("snapshot", "inspect", saved.toString(), "--cluster", "orders");
+        CliResult damaged = group.cli("snapshot", "inspect", saved.toString(), "--group", "orders");
         assertThat(damaged.exitCode()).isEqualTo(1);
         assertThat(damaged.stderr()).contains(saved.toString(), "checksum");
     }

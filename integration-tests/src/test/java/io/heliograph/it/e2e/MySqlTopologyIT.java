@@ -26,7 +26,7 @@ class MySqlTopologyIT {
     @TempDir
     private Path directory;
 
-    private static void follow(MySqlServer replica, MySqlServer source) throws SQLException {
+    private static void repoint(MySqlServer replica, MySqlServer source) throws SQLException {
         replica.run(
                 "stop replica",
                 "change replication source to source_host='127.0.0.1', source_port=%s, source_user='%s', source_password='%s', source_auto_position=1, source_ssl=1, source_connect_retry=1"
@@ -35,21 +35,21 @@ class MySqlTopologyIT {
                 "set global super_read_only = 1");
     }
 
-    private static JsonNode watch(HeliographGroup group) {
-        return group.awaitLeader().get("/v1/clusters/orders/watch").body();
+    private static JsonNode topology(HeliographGroup group) {
+        return group.awaitLeader().get("/v1/clusters/orders/topology").body();
     }
 
     private static void awaitField(HeliographGroup group, String field, String value) {
         await(field + " " + value).atMost(SOON).untilAsserted(() -> assertThat(
-                        watch(group).path(field).asText())
-                .as(() -> watch(group).toString())
+                        topology(group).path(field).asText())
+                .as(() -> topology(group).toString())
                 .isEqualTo(value));
     }
 
     private static void awaitEligible(HeliographGroup group, int replicas) {
         await("eligible replicas")
                 .atMost(SOON)
-                .until(() -> watch(group).findValuesAsText("known").stream()
+                .until(() -> topology(group).findValuesAsText("known").stream()
                                 .filter("true"::equals)
                                 .count()
                         == replicas);
@@ -64,8 +64,8 @@ class MySqlTopologyIT {
                     MySqlServer two = MySqlServer.start(files, "--server-id=2");
                     MySqlServer three = MySqlServer.start(files, "--server-id=3")) {
                 one.run("create user helio@'%' identified by 'observe'");
-                follow(two, one);
-                follow(three, one);
+                repoint(two, one);
+                repoint(three, one);
                 Path password = Files.writeString(directory.resolve("password"), "observe\n");
                 Map<String, Object> login = Map.of(
                         "user",
@@ -79,33 +79,35 @@ class MySqlTopologyIT {
                         .start()) {
                     group.awaitNewestFormats();
                     group.awaitLeader()
-                            .put("/v1/clusters/orders", Map.of("master", one.address()))
+                            .put(
+                                    "/v1/clusters/orders",
+                                    Map.of(
+                                            "master",
+                                            one.address(),
+                                            "servers",
+                                            List.of(one.address(), two.address(), three.address())))
                             .orThrow();
-                    List<String> servers = List.of(one.address(), two.address(), three.address());
-                    group.awaitLeader()
-                            .put("/v1/clusters/orders/watch", Map.of("servers", servers))
-                            .orThrow();
-                    awaitField(group, "condition", "master-unclear");
-                    assertThat(watch(group).toString()).contains("replication client");
+                    awaitField(group, "condition", "master-probe-failed");
+                    assertThat(topology(group).toString()).contains("replication client");
                     one.run("grant replication client on *.* to helio@'%'");
                     awaitField(group, "condition", "none");
                     awaitEligible(group, 2);
 
                     one.stop();
-                    awaitField(group, "condition", "master-gone");
+                    awaitField(group, "condition", "dead-master");
                     // as MySQL's manual describes a failover
                     two.run("stop replica", "reset binary logs and gtids", "set global read_only = 0");
-                    awaitField(group, "condition", "writable-without-proof");
+                    awaitField(group, "condition", "unconfirmed-promotion");
                     long started = System.nanoTime();
-                    follow(three, two);
+                    repoint(three, two);
                     awaitField(group, "master", two.address());
                     System.out.printf(
-                            "MySQL: published %d ms after the first replica follows%n",
+                            "MySQL: published %d ms after the first replica was repointed%n",
                             (System.nanoTime() - started) / 1_000_000);
 
                     one.restart(); // writable
-                    awaitField(group, "condition", "second-writable");
-                    assertThat(watch(group).path("master").asText()).isEqualTo(two.address());
+                    awaitField(group, "condition", "split-brain");
+                    assertThat(topology(group).path("master").asText()).isEqualTo(two.address());
                 }
             }
         }
@@ -157,29 +159,31 @@ class MySqlTopologyIT {
                     .start()) {
                 group.awaitNewestFormats();
                 group.awaitLeader()
-                        .put("/v1/clusters/orders", Map.of("master", one.address()))
-                        .orThrow();
-                group.awaitLeader()
                         .put(
-                                "/v1/clusters/orders/watch",
-                                Map.of("servers", List.of(one.address(), two.address(), three.address())))
+                                "/v1/clusters/orders",
+                                Map.of(
+                                        "master",
+                                        one.address(),
+                                        "servers",
+                                        List.of(one.address(), two.address(), three.address())))
                         .orThrow();
-                awaitField(group, "condition", "master-unclear");
-                assertThat(watch(group).toString()).contains("select on performance_schema.replication_group_members");
+                awaitField(group, "condition", "master-probe-failed");
+                assertThat(topology(group).toString())
+                        .contains("select on performance_schema.replication_group_members");
                 one.run("grant select on performance_schema.replication_group_members to helio@'%'");
                 awaitField(group, "condition", "none");
 
                 one.stop();
                 await("the elected primary").atMost(SOON.multipliedBy(2)).untilAsserted(() -> assertThat(
-                                watch(group).path("master").asText())
-                        .as(() -> watch(group).toString())
+                                topology(group).path("master").asText())
+                        .as(() -> topology(group).toString())
                         .isIn(two.address(), three.address()));
-                String elected = watch(group).path("master").asText();
-                awaitField(group, "condition", "replica-gone");
+                String elected = topology(group).path("master").asText();
+                awaitField(group, "condition", "dead-replica");
 
-                one.restart(); // writable, and no member any more
-                awaitField(group, "condition", "second-writable");
-                assertThat(watch(group).path("master").asText()).isEqualTo(elected);
+                one.restart(); // writable, and no longer a member of the group
+                awaitField(group, "condition", "split-brain");
+                assertThat(topology(group).path("master").asText()).isEqualTo(elected);
             }
         }
     }

@@ -210,7 +210,7 @@ class OrchestratorClientIT {
     @Test
     void when_a_master_has_changed_then_the_cluster_name_follows_it() {
         group.awaitLeader()
-                .post("/v1/clusters/orders/failover", Map.of("master", "127.0.0.33:3306"))
+                .put("/v1/clusters/orders/master", Map.of("master", "127.0.0.33:3306"))
                 .orThrow();
         expectBoth(everyNode(), "127.0.0.33:3306\n127.0.0.32:3307\n", "all-clusters-masters");
         expectBoth(everyNode(), "127.0.0.33:3306\n", "which-cluster-instances", "-alias", "orders");

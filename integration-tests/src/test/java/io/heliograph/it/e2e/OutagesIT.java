@@ -38,7 +38,7 @@ class OutagesIT {
         centres.awaitMaster("down", "127.0.0.21:3306", DataCentres.IDS);
 
         centres.consul("dc2").stop();
-        centres.failover("down", "127.0.0.22:3306");
+        centres.publish("down", "127.0.0.22:3306");
         centres.awaitMaster("down", "127.0.0.22:3306", List.of("dc1", "dc3"));
         await().atMost(DataCentres.SOON).until(() -> centres.node("dc2")
                 .store("consul")
@@ -70,7 +70,7 @@ class OutagesIT {
         try {
             for (int i = 22; i < 27; i++) {
                 long started = System.nanoTime();
-                leader.post("/v1/clusters/hung/failover", Map.of("master", "127.0.0." + i + ":3306"))
+                leader.put("/v1/clusters/hung/master", Map.of("master", "127.0.0." + i + ":3306"))
                         .orThrow();
                 assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(Duration.ofSeconds(2));
                 centres.awaitMaster("hung", "127.0.0." + i + ":3306", others);
@@ -97,7 +97,7 @@ class OutagesIT {
 
         centres.group.cut(disconnected);
         for (int i = 21; i <= 40; i++) {
-            centres.failover("cut", "127.0.0." + i + ":3306");
+            centres.publish("cut", "127.0.0." + i + ":3306");
         }
         centres.awaitMaster("cut", "127.0.0.40:3306", others);
         assertThat(watcher.checker().masters()).hasSize(1);
@@ -121,12 +121,12 @@ class OutagesIT {
         killed.forEach(HeliographNode::kill9);
 
         long started = System.nanoTime();
-        JsonResponse first = last.put("/v1/clusters/quorum", Map.of("master", "127.0.0.22:3306"));
+        JsonResponse first = last.put("/v1/clusters/quorum/master", Map.of("master", "127.0.0.22:3306"));
         assertThat(first.status()).isIn(503, 504);
         assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(Duration.ofSeconds(10));
         await().atMost(DataCentres.SOON)
                 .until(() -> last.get("/api/raft-health").status() == 500);
-        JsonResponse second = last.put("/v1/clusters/quorum", Map.of("master", "127.0.0.22:3306"));
+        JsonResponse second = last.put("/v1/clusters/quorum/master", Map.of("master", "127.0.0.22:3306"));
         assertThat(second.status()).isEqualTo(503);
         assertThat(second.body().path("detail").asText()).contains("majority");
         JsonResponse compatible = last.get("/api/submit-masters-to-kv-stores");
@@ -138,7 +138,7 @@ class OutagesIT {
 
         killed.get(0).start();
         centres.group.awaitLeader();
-        centres.failover("quorum", "127.0.0.23:3306");
+        centres.publish("quorum", "127.0.0.23:3306");
         killed.get(1).start();
         centres.awaitMaster("quorum", "127.0.0.23:3306", DataCentres.IDS);
     }

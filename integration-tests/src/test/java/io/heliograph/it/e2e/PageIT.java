@@ -51,7 +51,9 @@ class PageIT {
                 .storeFor("dc1", Stores.consul("consul", consul))
                 .start();
         for (String alias : new String[] {"billing", "carts", "orders", "search", "users"}) {
-            set(alias, "127.0.0.41:3306");
+            group.awaitLeader()
+                    .put("/v1/clusters/" + alias, Map.of("master", "127.0.0.41:3306"))
+                    .orThrow();
         }
     }
 
@@ -64,9 +66,9 @@ class PageIT {
         }
     }
 
-    private static void set(String alias, String master) {
+    private static void publish(String alias, String master) {
         group.awaitLeader()
-                .put("/v1/clusters/" + alias, Map.of("master", master))
+                .put("/v1/clusters/" + alias + "/master", Map.of("master", master))
                 .orThrow();
     }
 
@@ -130,7 +132,7 @@ class PageIT {
         browser.open(url());
         await().atMost(DataCentres.SOON).until(() -> shownState("dc1", "consul").equals("up"));
         consul.stop();
-        set("carts", "127.0.0.42:3306");
+        publish("carts", "127.0.0.42:3306");
         await().atMost(DataCentres.SOON).until(() -> shownState("dc1", "consul").equals("down"));
         awaitText("#headline", ".*dc1/consul.*");
         await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(text("[data-cluster=carts] td.cell"))
@@ -141,11 +143,11 @@ class PageIT {
     }
 
     @Test
-    void when_masters_change_then_grid_and_timeline_are_updated_and_text_is_escaped() {
+    void when_masters_change_then_grid_and_history_are_updated_and_text_is_escaped() {
         browser.open(url());
         awaitText("orders");
         group.awaitLeader()
-                .post("/v1/clusters/orders/failover", Map.of("master", "127.0.0.43:3306", "reason", HOSTILE))
+                .put("/v1/clusters/orders/master", Map.of("master", "127.0.0.43:3306", "reason", HOSTILE))
                 .orThrow();
         awaitText("127.0.0.43:3306");
         awaitText("<img src=x onerror=document.title='taken'>");
@@ -168,14 +170,14 @@ class PageIT {
                           const node = { id: bad, reachable: true, role: bad, hasQuorum: true, term: 1, epoch: 1, stores: [store] };
                           const cluster = { alias: bad, master: bad, revision: 1, entries: [{ key: bad }] };
                           const pending = [{ id: bad, reachable: true, stores: { [bad]: [{ head: bad, delivered: 0 }] } }];
-                          const failover = { cluster: bad, from: bad, to: bad, reason: bad, by: bad, revision: 1,
+                          const change = { cluster: bad, kind: bad, from: bad, to: bad, reason: bad, by: bad, revision: 1,
                             time: '2026-01-01T00:00:00Z', delivered: { [bad]: { [bad]: null } }, unreachable: [bad] };
                           const rows = views.grid([cluster], [node], pending, '', {});
-                          const server = { server: bad, place: bad, obstacle: bad, observations: { [bad]: { state: 'seen', source: bad, note: bad } } };
-                          const watch = { master: 'db1', condition: bad, message: bad, kind: 'mysql', servers: [server] };
+                          const server = { server: bad, dataCentre: bad, blocker: bad, probes: { [bad]: { state: 'reachable', source: bad, note: bad } } };
+                          const topology = { master: 'db1', condition: bad, message: bad, monitoring: { kind: 'mysql' }, servers: [server] };
                           const all = document.createElement('div');
-                          all.append(...views.centres([node], {}), rows.head, ...rows.body, ...views.timeline([failover]),
-                            ...views.drift([node]), views.tree(bad, watch, {}), views.servers(watch));
+                          all.append(...views.centres([node], {}), rows.head, ...rows.body, ...views.timeline([change]),
+                            ...views.drift([node]), views.tree(bad, topology, {}), views.servers(topology));
                           document.body.append(all);
                           return all.querySelectorAll('img, script').length + ' ' + document.title + ' ' + all.textContent;
                         });
@@ -215,22 +217,22 @@ class PageIT {
         assertThat(rows).isEqualTo("c■ b◆ a");
     }
 
-    /** db3 gets its writes from db2, and db4 has writes of its own. */
+    /** db2 is the intermediate master of db3, and db4 has errant transactions. */
     @Test
-    void when_a_cluster_is_observed_then_its_servers_are_a_tree_and_only_good_ones_can_be_the_master() {
+    void when_a_cluster_is_monitored_then_its_servers_are_a_tree_and_only_eligible_ones_can_be_promoted() {
         browser.open(url());
         awaitText("orders");
         String shown = browser.run(
                         """
                         return import(new URL('ui/views.js', document.baseURI)).then((views) => {
-                          const server = (name, source, more) => ({ server: name, place: 'dc', eligible: true, lagSeconds: 0,
-                            observations: { dc1: { state: 'seen', source, writable: !source, ageMillis: 1, note: '' } }, ...more });
+                          const server = (name, source, more) => ({ server: name, dataCentre: 'dc', eligible: true, lagSeconds: 0,
+                            probes: { dc1: { state: 'reachable', source, writable: !source, ageMillis: 1, note: '' } }, ...more });
                           const servers = [server('db1', null, { eligible: false }), server('db3', 'db2'), server('db2', 'db1'),
-                            server('db4', 'db1', { eligible: false, obstacle: 'has writes of its own' })];
+                            server('db4', 'db1', { eligible: false, blocker: 'has errant transactions' })];
                           const draw = (dead) => {
-                            servers[0].observations.dc1.state = dead ? 'gone' : 'seen';
-                            const watch = { master: 'db1', condition: 'none', kind: 'mysql', servers };
-                            return [...views.tree('a', watch, {}).querySelectorAll('.server')].map((line) => {
+                            servers[0].probes.dc1.state = dead ? 'unreachable' : 'reachable';
+                            const topology = { master: 'db1', condition: 'none', monitoring: { kind: 'mysql' }, servers };
+                            return [...views.tree('a', topology, {}).querySelectorAll('.server')].map((line) => {
                               let depth = 0;
                               for (let each = line; each; each = each.parentElement) depth += each.tagName === 'UL' ? 1 : 0;
                               return depth + line.textContent;
@@ -241,11 +243,42 @@ class PageIT {
                         """)
                 .asText();
         String replicas =
-                "|1●db20 s behindMake it the master…|2●db30 s behindMake it the master…|1◆db4has writes of its own";
+                "|1●db20 s behind%1$s to this replica…|2●db30 s behind%1$s to this replica…|1◆db4has errant transactions";
         assertThat(shown.split("#"))
                 .containsExactly(
-                        "0●db1masterMove the master…" + replicas,
-                        "0■db1master, does not respondReplace it…" + replicas);
+                        "0●db1masterSwitchover…" + replicas.formatted("Switchover"),
+                        "0■db1master, unreachableFailover…" + replicas.formatted("Failover"));
+    }
+
+    /** The responses are canned, because this group has no database servers. */
+    @Test
+    void when_a_switchover_or_failover_is_confirmed_then_the_candidate_of_its_dry_run_is_promoted() {
+        browser.open(url());
+        awaitText("orders");
+        for (String kind : List.of("switchover", "failover")) {
+            browser.run(
+                    """
+                    const kind = arguments[0];
+                    const real = window.fetch;
+                    window.sent = [];
+                    window.fetch = (path, request) => {
+                      if (!path.endsWith(kind)) return real(path, request);
+                      window.sent.push(request.method + ' ' + path + ' ' + request.body);
+                      return Promise.resolve(Response.json({ to: 'db2:3306', blockers: [], lostTransactions: 0 }));
+                    };
+                    return import(new URL('ui/actions.js', document.baseURI))
+                      .then(({ actions }) => actions(() => {}).reparent({ alias: 'orders', master: 'db1:3306' }, kind));
+                    """,
+                    kind);
+            assertThat(text("#dialog-text")).contains("db2:3306 is promoted");
+            browser.run("document.getElementById('dialog-yes').click()");
+            await().atMost(DataCentres.SOON).until(() -> !browser.run("return document.getElementById('dialog').open")
+                    .asBoolean());
+            String request = "POST v1/clusters/orders/" + kind;
+            assertThat(browser.run("return window.sent"))
+                    .extracting(JsonNode::asText)
+                    .containsExactly(request + " {\"dryRun\":true}", request + " {\"candidate\":\"db2:3306\"}");
+        }
     }
 
     @Test
@@ -271,10 +304,10 @@ class PageIT {
     }
 
     @Test
-    void when_an_operator_fails_over_then_the_page_asks_for_confirmation_first() {
+    void when_an_operator_publishes_a_master_then_the_page_asks_for_confirmation_first() {
         browser.open(url());
         awaitText("billing");
-        enterFailover("billing", "127.0.0.44:3306");
+        enterMaster("billing", "127.0.0.44:3306");
         assertThat(text("#dialog-text")).matches(".*billing.*127\\.0\\.0\\.41:3306.*127\\.0\\.0\\.44:3306.*");
         browser.run("document.getElementById('dialog-yes').click()");
         await().atMost(DataCentres.SOON).until(() -> group.node("dc2")
@@ -286,8 +319,8 @@ class PageIT {
         awaitText("entered in the page");
     }
 
-    /** Opens the failover dialog of a cluster and fills it in. */
-    private static void enterFailover(String alias, String master) {
+    /** Opens the publish dialog of a cluster and fills it in. */
+    private static void enterMaster(String alias, String master) {
         browser.run("document.querySelector(`[data-cluster=${arguments[0]}] button`).click()", alias);
         awaitText("#dialog-title", ".*" + alias + ".*");
         browser.run(
@@ -299,11 +332,11 @@ class PageIT {
     }
 
     @Test
-    void when_the_master_has_changed_since_the_dialog_was_opened_then_the_failover_is_rejected() {
+    void when_the_master_has_changed_since_the_dialog_was_opened_then_publishing_is_rejected() {
         browser.open(url());
         awaitText("search");
-        enterFailover("search", "127.0.0.48:3306");
-        set("search", "127.0.0.47:3306");
+        enterMaster("search", "127.0.0.48:3306");
+        publish("search", "127.0.0.47:3306");
         browser.run("document.getElementById('dialog-yes').click()");
         awaitText("#dialog-error", ".*127\\.0\\.0\\.47:3306.*");
         assertThat(group.awaitLeader()
@@ -351,7 +384,7 @@ class PageIT {
             browser.run("const filter = document.getElementById('filter'); filter.value = 'many-777';"
                     + "filter.dispatchEvent(new Event('input', { bubbles: true }))");
             awaitText("127.0.0.50:10777");
-            node.put("/v1/clusters/many-777", Map.of("master", "127.0.0.51:3306"))
+            node.put("/v1/clusters/many-777/master", Map.of("master", "127.0.0.51:3306"))
                     .orThrow();
             awaitText("127.0.0.51:3306");
             assertThat(browser.run(count).asText()).isEqualTo("1 of 1000");
@@ -421,7 +454,7 @@ class PageIT {
             awaitLeaderShown(group.awaitLeader().id());
             awaitText("users");
             awaitText("#live", "○ .*5 s.*");
-            set("users", "127.0.0.45:3306");
+            publish("users", "127.0.0.45:3306");
             awaitText("127.0.0.45:3306");
         } finally {
             browser.open("about:blank");

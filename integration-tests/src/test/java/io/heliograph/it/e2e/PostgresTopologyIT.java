@@ -39,8 +39,8 @@ class PostgresTopologyIT {
         }
     }
 
-    /** By another address than the one that is watched, as a virtual one. */
-    private static void follow(PostgresServer replica, PostgresServer source) throws SQLException {
+    /** Connects through an address other than the monitored one, as with a virtual IP. */
+    private static void repoint(PostgresServer replica, PostgresServer source) throws SQLException {
         run(
                 replica,
                 "alter system set primary_conninfo = '"
@@ -48,40 +48,40 @@ class PostgresTopologyIT {
                 "select pg_reload_conf()");
     }
 
-    /** Runs the command that an operator sees, which names a server. */
-    private static void carryOut(String command, PostgresServer expected) {
+    /** Runs the command that the status suggests, which must promote the expected server. */
+    private static void runSuggestedCommand(String command, PostgresServer expected) {
         assertThat(command).contains(expected.address().replace(":", " -p ")).contains("pg_promote");
         CliResult result = Distribution.run(
                 List.of("sh", "-c", command), Map.of("PGUSER", expected.user(), "PGPASSWORD", expected.password()));
         assertThat(result.exitCode()).as(command + ": " + result).isZero();
     }
 
-    private static JsonNode watch(HeliographGroup group) {
-        return group.awaitLeader().get("/v1/clusters/pg/watch").body();
+    private static JsonNode topology(HeliographGroup group) {
+        return group.awaitLeader().get("/v1/clusters/pg/topology").body();
     }
 
     private static void awaitField(HeliographGroup group, String field, String value) {
         await(field + " " + value)
                 .atMost(SOON)
                 .pollInterval(Duration.ofMillis(20))
-                .untilAsserted(() -> assertThat(watch(group).path(field).asText())
-                        .as(() -> watch(group).toString())
+                .untilAsserted(() -> assertThat(topology(group).path(field).asText())
+                        .as(() -> topology(group).toString())
                         .isEqualTo(value));
     }
 
-    /** What one node has observed of a server. */
-    private static JsonNode seen(HeliographGroup group, PostgresServer server) {
-        for (JsonNode each : watch(group).path("servers")) {
+    /** The result of dc1's last probe of a server. */
+    private static JsonNode lastProbe(HeliographGroup group, PostgresServer server) {
+        for (JsonNode each : topology(group).path("servers")) {
             if (each.path("server").asText().equals(server.address())) {
-                return each.path("observations").path("dc1");
+                return each.path("probes").path("dc1");
             }
         }
-        throw new AssertionError(server.address() + " is not watched");
+        throw new AssertionError(server.address() + " is not monitored");
     }
 
     /** Rows 1, 2, 3, 4, 5 and 9. */
     @Test
-    void when_a_standby_is_promoted_then_it_is_published_after_another_one_follows_it() throws Exception {
+    void when_a_standby_is_promoted_then_it_is_published_after_another_one_is_repointed() throws Exception {
         Path password = Files.writeString(directory.resolve("password"), "observe\n");
         Map<String, Object> login = Map.of("user", "helio", "password-file", password.toString());
         try (PostgresServer one = PostgresServer.start()) {
@@ -93,34 +93,33 @@ class PostgresTopologyIT {
                             .start()) {
                 group.awaitNewestFormats();
                 group.awaitLeader()
-                        .put("/v1/clusters/pg", Map.of("master", one.address()))
-                        .orThrow();
-                group.awaitLeader()
                         .put(
-                                "/v1/clusters/pg/watch",
+                                "/v1/clusters/pg",
                                 Map.of(
+                                        "master",
+                                        one.address(),
                                         "kind",
                                         "postgresql",
                                         "servers",
                                         List.of(one.address(), first.address(), second.address())))
                         .orThrow();
-                awaitField(group, "condition", "master-unclear");
-                assertThat(watch(group).toString()).contains("pg_read_all_stats");
+                awaitField(group, "condition", "master-probe-failed");
+                assertThat(topology(group).toString()).contains("pg_read_all_stats");
                 run(one, "grant pg_read_all_stats to helio");
                 awaitField(group, "condition", "none");
                 await("eligible replicas").atMost(SOON).untilAsserted(() -> assertThat(
-                                watch(group).findValuesAsText("known"))
-                        .as(() -> watch(group).toString())
+                                topology(group).findValuesAsText("known"))
+                        .as(() -> topology(group).toString())
                         .containsOnlyOnce("false")
                         .hasSize(3));
 
                 one.pause();
-                awaitField(group, "condition", "master-out-of-sight");
+                awaitField(group, "condition", "unreachable-master");
                 one.resume();
                 awaitField(group, "condition", "none");
 
                 one.stop();
-                awaitField(group, "condition", "master-gone");
+                awaitField(group, "condition", "dead-master");
                 String command = group.awaitLeader()
                         .get("/v1/status")
                         .orThrow()
@@ -130,36 +129,39 @@ class PostgresTopologyIT {
                 boolean isFirst = command.contains(first.address().replace(":", " -p "));
                 PostgresServer two = isFirst ? first : second;
                 PostgresServer three = isFirst ? second : first;
-                carryOut(command, two);
-                awaitField(group, "condition", "writable-without-proof");
-                assertThat(watch(group).path("master").asText()).isEqualTo(one.address());
+                runSuggestedCommand(command, two);
+                awaitField(group, "condition", "unconfirmed-promotion");
+                assertThat(topology(group).path("master").asText()).isEqualTo(one.address());
                 long started = System.nanoTime();
-                follow(three, two);
+                repoint(three, two);
                 awaitField(group, "master", two.address());
                 System.out.printf(
-                        "PostgreSQL: published %d ms after the first replica follows%n",
+                        "PostgreSQL: published %d ms after the first replica was repointed%n",
                         (System.nanoTime() - started) / 1_000_000);
 
                 one.restart(); // writable, on the old timeline
-                awaitField(group, "condition", "second-writable");
-                assertThat(watch(group).path("master").asText()).isEqualTo(two.address());
+                awaitField(group, "condition", "split-brain");
+                assertThat(topology(group).path("master").asText()).isEqualTo(two.address());
                 one.stop();
 
-                awaitField(group, "condition", "replica-gone");
+                awaitField(group, "condition", "dead-replica");
                 run(three, "select pg_promote()"); // by mistake
-                awaitField(group, "condition", "second-writable");
-                // without a later answer of the master, the standby seems to have been promoted after its death
-                await("a later answer of the master").atMost(SOON).until(() -> {
-                    JsonNode promoted = seen(group, three);
-                    long answered = seen(group, two).path("ageMillis").asLong();
+                awaitField(group, "condition", "split-brain");
+                // without a later probe of the master, the standby would seem to have been promoted after the master
+                // died
+                await("a later probe of the master").atMost(SOON).until(() -> {
+                    JsonNode promoted = lastProbe(group, three);
+                    long masterProbeAge =
+                            lastProbe(group, two).path("ageMillis").asLong();
                     return promoted.path("writable").asBoolean()
-                            && answered + 500 < promoted.path("sinceMillis").asLong();
+                            && masterProbeAge + 500
+                                    < promoted.path("sinceMillis").asLong();
                 });
                 two.stop();
-                awaitField(group, "condition", "writable-without-proof");
+                awaitField(group, "condition", "unconfirmed-promotion");
                 two.restart();
-                awaitField(group, "condition", "second-writable");
-                assertThat(watch(group).path("master").asText()).isEqualTo(two.address());
+                awaitField(group, "condition", "split-brain");
+                assertThat(topology(group).path("master").asText()).isEqualTo(two.address());
             }
         }
     }

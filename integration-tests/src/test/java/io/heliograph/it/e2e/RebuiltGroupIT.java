@@ -23,7 +23,7 @@ class RebuiltGroupIT {
         }
     }
 
-    /** Only a follower has the store, so the leader must ask it for the old group's epoch. */
+    /** Only a follower has the store, so the leader must get the old group's epoch from that follower. */
     private static void rebuildOver(ConsulServer consul, String master, int before) {
         try (HeliographGroup group = HeliographGroup.builder()
                 .storeFor("dc2", Stores.consul("consul", consul))

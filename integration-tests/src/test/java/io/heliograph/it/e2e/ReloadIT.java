@@ -38,8 +38,8 @@ class ReloadIT {
         return file.withArray("/stores");
     }
 
-    private static void failover(HeliographNode node, int number) {
-        node.put("/v1/clusters/reloaded", Map.of("master", master(number))).orThrow();
+    private static void publish(HeliographNode node, int number) {
+        node.publish("reloaded", master(number)).orThrow();
     }
 
     private static String master(int number) {
@@ -74,7 +74,7 @@ class ReloadIT {
                 KeyWatcher first = KeyWatcher.watch(stays, "reloaded");
                 KeyWatcher second = KeyWatcher.watch(comes, "reloaded")) {
             HeliographNode node = group.awaitLeader();
-            failover(node, 1);
+            publish(node, 1);
             ObjectNode file = file(node);
 
             stores(file).add(JSON.valueToTree(Stores.consul("comes", comes)));
@@ -85,9 +85,9 @@ class ReloadIT {
             for (int round = 1; round <= 20; round++) {
                 ((ObjectNode) stores(file).get(1)).put("timeout", 1_000 + round + "ms");
                 write(node, file);
-                failover(node, 2 * round);
+                publish(node, 2 * round);
                 assertThat(applied(node)).singleElement().asString().contains("comes", "changed");
-                failover(node, 2 * round + 1);
+                publish(node, 2 * round + 1);
             }
             first.awaitMaster(master(41), DataCentres.SOON);
             second.awaitMaster(master(41), DataCentres.SOON);
@@ -97,7 +97,7 @@ class ReloadIT {
             node.hangUp();
             awaitAudit(node, "SIGHUP.*done");
             assertThat(node.findStore("comes")).isEmpty();
-            failover(node, 42);
+            publish(node, 42);
             first.awaitMaster(master(42), DataCentres.SOON);
             assertThat(comes.entries("mysql/master/reloaded")
                             .get("mysql/master/reloaded")
@@ -116,7 +116,7 @@ class ReloadIT {
             HeliographNode node = group.awaitLeader();
             ObjectNode good = file(node);
             ObjectNode bad = good.deepCopy();
-            bad.put("clustr", "x").remove("cluster");
+            bad.put("grup", "x").remove("group");
             write(node, bad);
             JsonResponse rejected = node.post("/v1/reload", Map.of());
             assertThat(rejected.status()).isEqualTo(400);
@@ -126,15 +126,15 @@ class ReloadIT {
             assertThat(node.isRunning()).isTrue();
 
             ObjectNode other = good.deepCopy();
-            other.put("cluster", "others").withObject("/snapshot").put("after-failover", "3s");
+            other.put("group", "others").withObject("/snapshot").put("after-failover", "3s");
             write(node, other);
             JsonNode done = node.post("/v1/reload", Map.of()).orThrow();
             assertThat(texts(done.path("applied")))
                     .singleElement()
                     .asString()
                     .contains("snapshot.after-failover", "3000");
-            assertThat(texts(done.path("needsRestart"))).containsExactly("cluster");
-            assertThat(node.requireStatus().path("cluster").asText()).isEqualTo("orders");
+            assertThat(texts(done.path("needsRestart"))).containsExactly("group");
+            assertThat(node.requireStatus().path("group").asText()).isEqualTo("orders");
         }
     }
 
@@ -151,7 +151,7 @@ class ReloadIT {
                             level -> assertThat(level).contains("log.level ", "error"),
                             levels -> assertThat(levels).contains("log.levels"),
                             format -> assertThat(format).contains("log.format", "json"));
-            failover(node, 1);
+            publish(node, 1);
             await().atMost(DataCentres.SOON).until(() -> node.log().contains("\"outcome\":\"committed\""));
             String line = node.log()
                     .lines()
@@ -161,7 +161,7 @@ class ReloadIT {
             JsonNode event = JSON.readTree(line);
             assertThat(event.path("logger").asText()).isEqualTo("io.heliograph.audit");
             assertThat(event.path("level").asText()).isEqualTo("INFO");
-            assertThat(event.path("fields").path("path").asText()).isEqualTo("/v1/clusters/reloaded");
+            assertThat(event.path("fields").path("path").asText()).isEqualTo("/v1/clusters/reloaded/master");
             assertThat(event.path("fields").path("status").asInt()).isEqualTo(200);
 
             write(node, file.without("log"));
@@ -170,8 +170,8 @@ class ReloadIT {
                             level -> assertThat(level).contains("log.level ", "info"),
                             levels -> assertThat(levels).contains("log.levels"),
                             format -> assertThat(format).contains("log.format", "text"));
-            failover(node, 2);
-            awaitAudit(node, "PUT /v1/clusters/reloaded ");
+            publish(node, 2);
+            awaitAudit(node, "PUT /v1/clusters/reloaded/master ");
         }
     }
 }

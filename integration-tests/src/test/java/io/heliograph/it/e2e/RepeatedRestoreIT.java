@@ -31,19 +31,19 @@ class RepeatedRestoreIT {
     void when_a_snapshot_is_restored_twice_then_acknowledged_failovers_stay_and_no_store_goes_back() throws Exception {
         try (NodeWithAllStores stores =
                 NodeWithAllStores.start((name, config) -> config.put("verify-interval", "1s"), c -> c)) {
-            stores.set("busy", OLD);
-            stores.set("quiet", OLD);
+            stores.publish("busy", OLD);
+            stores.publish("quiet", OLD);
             Path saved = directory.resolve("saved");
             assertSucceeded(stores.group().cli("snapshot", "save", saved.toString(), "-e", endpoint(stores)));
 
             restore(saved, stores);
-            stores.set("quiet", FIRST);
-            setEverywhere(stores, "busy", FIRST);
+            stores.publish("quiet", FIRST);
+            publishEverywhere(stores, "busy", FIRST);
             awaitEverywhere(stores, "quiet", FIRST);
 
             restore(saved, stores);
             assertThat(states(stores)).isNotEmpty();
-            setEverywhere(stores, "busy", SECOND);
+            publishEverywhere(stores, "busy", SECOND);
             awaitEverywhere(stores, "busy", SECOND);
             assertThat(states(stores)).containsOnly("fenced");
             awaitEverywhere(stores, "quiet", FIRST);
@@ -69,24 +69,18 @@ class RepeatedRestoreIT {
         node.wipeData();
         String config = node.configFile().toString();
         assertSucceeded(stores.group()
-                .cli(
-                        "snapshot",
-                        "restore",
-                        "-f",
-                        config,
-                        "--file",
-                        saved.toString(),
-                        "--give-up-the-old-group-of",
-                        "orders"));
+                .cli("snapshot", "restore", "-f", config, "--file", saved.toString(), "--abandon-group", "orders"));
         node.start();
         await().atMost(DataCentres.SOON)
                 .until(() -> node.get("/v1/clusters/quiet").status() == 200);
     }
 
     /** Waits for the delivery to all stores, which status 200 confirms. */
-    private static void setEverywhere(NodeWithAllStores stores, String alias, String master) {
+    private static void publishEverywhere(NodeWithAllStores stores, String alias, String master) {
         assertThat(stores.node()
-                        .put("/v1/clusters/" + alias + "?wait=all&timeout=20s", Map.of("master", master))
+                        .put(
+                                "/v1/clusters/" + alias + "/master?wait=all&timeout=20s",
+                                Map.of("master", master, "register", true))
                         .status())
                 .isEqualTo(200);
     }

@@ -58,9 +58,9 @@ class RestartsIT {
     @Test
     void when_a_node_is_killed_after_failover_and_failback_then_its_consul_never_holds_the_older_master() {
         centres.register("back", OLD);
-        centres.failover("back", NEW);
-        centres.failover("back", OLD);
-        centres.failover("back", NEW);
+        centres.publish("back", NEW);
+        centres.publish("back", OLD);
+        centres.publish("back", NEW);
         centres.awaitMaster("back", NEW, DataCentres.IDS);
         awaitSnapshotEverywhere(indexOf("back"));
 
@@ -84,9 +84,9 @@ class RestartsIT {
     @Test
     void when_a_node_is_killed_before_a_snapshot_then_replaying_its_log_writes_no_older_master() {
         centres.register("early", OLD);
-        centres.failover("early", NEW);
-        centres.failover("early", OLD);
-        centres.failover("early", NEW);
+        centres.publish("early", NEW);
+        centres.publish("early", OLD);
+        centres.publish("early", NEW);
         centres.awaitMaster("early", NEW, DataCentres.IDS);
         HeliographNode node = centres.group.others(centres.group.awaitLeader()).get(0);
         KeyWatcher watcher = centres.watch(node.id(), "early");
@@ -110,7 +110,7 @@ class RestartsIT {
 
         for (int i = 1; i <= 20; i++) {
             String master = "127.0.0." + (100 + i) + ":" + (4000 + i);
-            centres.failover("mixed", master);
+            centres.publish("mixed", master);
             watchers.forEach(watcher -> watcher.awaitMaster(master, DataCentres.SOON));
         }
 
@@ -127,7 +127,7 @@ class RestartsIT {
         HeliographNode stopped =
                 centres.group.others(centres.group.awaitLeader()).get(0);
         stopped.kill9();
-        centres.failover("stale", NEW);
+        centres.publish("stale", NEW);
         long failover = indexOf("stale");
         compactLogAfter(failover, centres.group.others(stopped));
         assertThat(centres.consul(stopped.id()).get("mysql/master/stale")).contains(OLD);
@@ -183,7 +183,7 @@ class RestartsIT {
 
         assertThat(next.get("/v1/clusters/kept").orThrow().path("master").asText())
                 .isEqualTo(OLD);
-        next.post("/v1/clusters/kept/failover", Map.of("master", NEW)).orThrow();
+        next.put("/v1/clusters/kept/master", Map.of("master", NEW)).orThrow();
         leader.start();
         centres.awaitMaster("kept", NEW, DataCentres.IDS);
         centres.group.awaitSameState();

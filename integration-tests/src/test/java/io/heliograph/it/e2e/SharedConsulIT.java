@@ -31,7 +31,7 @@ class SharedConsulIT {
                 KeyWatcher watcher = KeyWatcher.watch(consul, "shared")) {
             HeliographNode leader = group.awaitLeader();
             for (int i = 1; i <= FAILOVERS; i++) {
-                leader.put("/v1/clusters/shared", Map.of("master", master(i))).orThrow();
+                leader.publish("shared", master(i)).orThrow();
                 if (i % 25 == 0) {
                     HeliographNode other = group.others(leader).get(0);
                     other.kill9();
@@ -71,12 +71,12 @@ class SharedConsulIT {
                         .storeFor("dc1", withFrequentChecks(copy))
                         .start()) {
             HeliographNode node = group.awaitLeader();
-            node.put("/v1/clusters/copied", Map.of("master", master(0))).orThrow();
+            node.publish("copied", master(0)).orThrow();
             AtomicBoolean stopped = new AtomicBoolean();
             Thread copying = new Thread(() -> copyWithDelay(source, copy, stopped));
             copying.start();
             for (int i = 1; i <= 2 * FAILOVERS; i++) {
-                node.put("/v1/clusters/copied", Map.of("master", master(i))).orThrow();
+                node.publish("copied", master(i)).orThrow();
             }
             stopped.set(true);
             copying.join();

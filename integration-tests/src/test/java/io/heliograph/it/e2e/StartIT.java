@@ -94,15 +94,15 @@ class StartIT {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {
             HeliographNode node = group.node("dc1");
             ObjectNode configuration = configuration(node);
-            configuration.put("clutser", "orders").remove("cluster");
+            configuration.put("groop", "orders").remove("group");
             change(node, configuration);
 
             node.launch();
 
             assertThat(node.awaitExit()).isEqualTo(2);
             assertThat(node.log())
-                    .contains("heliograph: " + node.configFile() + ":1: cluster: ")
-                    .containsPattern("clutser: .*'cluster'");
+                    .contains("heliograph: " + node.configFile() + ":1: group: ")
+                    .containsPattern("groop: .*'group'");
             assertThat(node.dataDir()).doesNotExist();
         }
     }

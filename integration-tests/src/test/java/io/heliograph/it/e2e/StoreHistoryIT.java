@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Stores that are wiped, restored from an old backup, or owned by another cluster. */
+/** Stores that are wiped, restored from an old backup, or owned by another group. */
 @Tag("standalone")
 class StoreHistoryIT {
 
@@ -55,8 +55,8 @@ class StoreHistoryIT {
 
     @Test
     void when_a_store_is_restored_from_an_old_backup_then_it_becomes_current_again() throws Exception {
-        stores.set("restored", OLD);
-        stores.set("gone", OLD);
+        stores.publish("restored", OLD);
+        stores.publish("gone", OLD);
         stores.node().put("/v1/kv/gone/flag", Map.of("value", "on")).orThrow();
         awaitEverywhere("restored", OLD);
         awaitEverywhere("gone", OLD);
@@ -64,8 +64,8 @@ class StoreHistoryIT {
         for (TestStore store : stores.stores().values()) {
             backups.put(store, store.backup());
         }
-        stores.set("restored", NEW);
-        stores.set("newer", NEW);
+        stores.publish("restored", NEW);
+        stores.publish("newer", NEW);
         stores.node().delete("/v1/clusters/gone?deleteKeys=true").orThrow();
         awaitEverywhere("restored", NEW);
         awaitEverywhere("newer", NEW);
@@ -82,7 +82,7 @@ class StoreHistoryIT {
 
     @Test
     void when_a_store_is_wiped_then_everything_is_written_again() throws Exception {
-        stores.set("wiped", OLD);
+        stores.publish("wiped", OLD);
         awaitEverywhere("wiped", OLD);
 
         for (TestStore store : stores.stores().values()) {
@@ -90,13 +90,13 @@ class StoreHistoryIT {
         }
 
         awaitEverywhere("wiped", OLD);
-        stores.set("wiped", NEW);
+        stores.publish("wiped", NEW);
         awaitEverywhere("wiped", NEW);
     }
 
     @Test
     void when_a_store_was_down_during_a_deletion_then_the_keys_are_deleted_later() throws Exception {
-        stores.set("absent", OLD);
+        stores.publish("absent", OLD);
         awaitEverywhere("absent", OLD);
         stores.stores().keySet().forEach(store -> stores.relay(store).cut());
 
@@ -113,8 +113,8 @@ class StoreHistoryIT {
     }
 
     @Test
-    void when_stores_belong_to_another_cluster_then_nothing_is_written_until_they_are_adopted() throws Exception {
-        stores.set("owned", OLD);
+    void when_stores_belong_to_another_group_then_nothing_is_written_until_they_are_adopted() throws Exception {
+        stores.publish("owned", OLD);
         awaitEverywhere("owned", OLD);
         try (HeliographGroup others = group("others")) {
             HeliographNode node = others.awaitLeader();
@@ -138,7 +138,7 @@ class StoreHistoryIT {
             assertThat(done.exitCode()).as(done.toString()).isZero();
             awaitEverywhere("owned", NEW);
         }
-        // again if a store did not respond in time
+        // adopt is repeated if a store did not respond in time
         await().atMost(DataCentres.SOON).untilAsserted(() -> {
             stores.group().cli("adopt", "-e", stores.node().httpUri().toString());
             assertThat(stores.node().get("/v1/epoch").orThrow().findValuesAsText("owner"))
@@ -150,8 +150,8 @@ class StoreHistoryIT {
     }
 
     @Test
-    void when_a_newer_group_of_the_same_name_wrote_then_the_printed_commands_lead_back() throws Exception {
-        stores.set("rebuilt", OLD);
+    void when_a_newer_group_of_the_same_name_wrote_then_the_suggested_commands_restore_ownership() throws Exception {
+        stores.publish("rebuilt", OLD);
         awaitEverywhere("rebuilt", OLD);
         try (HeliographGroup newer = group("orders")) {
             newer.awaitLeader()
@@ -159,7 +159,7 @@ class StoreHistoryIT {
                     .orThrow();
             awaitEverywhere("rebuilt", NEW);
         }
-        stores.set("rebuilt", OLD);
+        stores.publish("rebuilt", OLD);
         await("command").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(stores.node()
                         .get("/v1/status")
                         .orThrow()

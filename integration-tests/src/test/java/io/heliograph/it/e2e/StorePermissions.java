@@ -27,7 +27,7 @@ final class StorePermissions {
 
     private StorePermissions() {}
 
-    /** Gives the daemon an ordinary account in the databases: an administrator's rights cannot be revoked. */
+    /** Gives the daemon an ordinary account in the databases: an administrator's privileges cannot be revoked. */
     static void useUnprivilegedAccount(String store, Map<String, Object> config) {
         List<String> statements =
                 switch (store) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Readers of every kind of store see no older master while the node is killed or stopped again and again, just after
+ * Readers of every kind of store see no older master while the node is killed or stopped repeatedly, just after
  * failovers and failbacks.
  */
 @Timeout(1800)
@@ -56,12 +56,8 @@ class StoreReadersIT {
         return watchers;
     }
 
-    private static long failOver(String alias, String master) {
-        return stores.node()
-                .put("/v1/clusters/" + alias, Map.of("master", master))
-                .orThrow()
-                .path("revision")
-                .asLong();
+    private static long publish(String alias, String master) {
+        return stores.node().publish(alias, master).orThrow().path("revision").asLong();
     }
 
     private static void awaitSeen(Map<String, KeyWatcher> watchers, long revision) {
@@ -72,19 +68,19 @@ class StoreReadersIT {
     }
 
     @Test
-    void when_the_node_is_restarted_again_and_again_during_failovers_then_every_store_stays_consistent() {
+    void when_the_node_is_restarted_repeatedly_during_failovers_then_every_store_stays_consistent() {
         long seed = Long.getLong("heliograph.seed", System.nanoTime());
         System.out.println("watchers: seed " + seed);
         Random random = new Random(seed);
-        long revision = failOver("watched", master(0));
+        long revision = publish("watched", master(0));
         Map<String, KeyWatcher> watchers = watch("watched");
         awaitSeen(watchers, revision);
         int awaited = 1;
         int killed = 0;
 
         for (int i = 1; i <= RESTARTS; i++) {
-            failOver("watched", master(i));
-            revision = failOver("watched", random.nextBoolean() ? master(i - 1) : master(i + 1000));
+            publish("watched", master(i));
+            revision = publish("watched", random.nextBoolean() ? master(i - 1) : master(i + 1000));
             if (random.nextInt(3) == 0) {
                 awaitSeen(watchers, revision);
                 awaited++;
@@ -116,14 +112,14 @@ class StoreReadersIT {
 
     @Test
     void when_an_older_revision_is_written_to_a_store_then_its_watcher_reports_it() throws Exception {
-        long revision = failOver("tampered", master(1));
+        long revision = publish("tampered", master(1));
         Map<String, KeyWatcher> watchers = watch("tampered");
         awaitSeen(watchers, revision);
         Map<TestStore, List<BackupEntry>> older = new LinkedHashMap<>();
         for (TestStore store : stores.stores().values()) {
             older.put(store, ofTampered(store.backup()));
         }
-        awaitSeen(watchers, failOver("tampered", master(2)));
+        awaitSeen(watchers, publish("tampered", master(2)));
 
         for (Map.Entry<TestStore, List<BackupEntry>> each : older.entrySet()) {
             KeyWatcher watcher = watchers.get(each.getKey().name());

@@ -133,7 +133,7 @@ class StoresIT {
         centres.register("orders", "127.0.0.21:3306");
         awaitEverywhere("orders", fiveKeys("orders", "127.0.0.21", 3306, "127.0.0.21", ""));
 
-        centres.failover("orders", "127.0.0.22:3307");
+        centres.publish("orders", "127.0.0.22:3307");
         awaitEverywhere("orders", fiveKeys("orders", "127.0.0.22", 3307, "127.0.0.22", ""));
     }
 
@@ -197,8 +197,8 @@ class StoresIT {
         centres.register("guarded", "127.0.0.25:3306");
         HeliographNode leader = centres.group.awaitLeader();
 
-        JsonResponse response = leader.post(
-                "/v1/clusters/guarded/failover", Map.of("master", "127.0.0.26:3306", "expected", "127.0.0.99:3306"));
+        JsonResponse response = leader.put(
+                "/v1/clusters/guarded/master", Map.of("master", "127.0.0.26:3306", "expected", "127.0.0.99:3306"));
 
         assertThat(response.status()).isEqualTo(409);
         assertThat(response.body().path("actual").asText()).isEqualTo("127.0.0.25:3306");
@@ -221,7 +221,7 @@ class StoresIT {
                 Map.entry("JSON object", leader.put("/v1/clusters/bad", List.of("db1:3306"))),
                 Map.entry("large", leader.put("/v1/kv/big", Map.of("value", "x".repeat(600 * 1024)))),
                 Map.entry("long", leader.put("/v1/kv/" + "k".repeat(600), Map.of("value", "x"))),
-                Map.entry("'nosuch'", leader.post("/v1/clusters/nosuch/failover", Map.of("master", "db1:3306"))))) {
+                Map.entry("'nosuch'", leader.put("/v1/clusters/nosuch/master", Map.of("master", "db1:3306"))))) {
             assertThat(each.getValue().status()).as(each.getKey()).isBetween(400, 499);
             assertThat(each.getValue().body().path("detail").asText()).contains(each.getKey());
         }

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,7 +30,7 @@ class TransportIT {
     }
 
     private static void write(HeliographNode node, String alias, String master) {
-        node.put("/v1/clusters/" + alias, Map.of("master", master)).orThrow();
+        node.publish(alias, master).orThrow();
     }
 
     @Test
@@ -89,7 +88,7 @@ class TransportIT {
     }
 
     @Test
-    void when_a_node_has_another_ca_or_cluster_or_no_tls_then_it_is_rejected_and_both_sides_log_the_reason()
+    void when_a_node_has_another_ca_or_group_or_no_tls_then_it_is_rejected_and_both_sides_log_the_reason()
             throws IOException {
         try (Certificates certificates = new Certificates();
                 Certificates foreign = new Certificates();
@@ -104,8 +103,8 @@ class TransportIT {
             assertRejected(
                     HeliographGroup.builder().name("payments").tls(certificates),
                     group,
-                    "another cluster, 'payments'",
-                    "another cluster, 'payments'");
+                    "another group, 'payments'",
+                    "another group, 'payments'");
         }
         try (Certificates certificates = new Certificates();
                 HeliographGroup group =

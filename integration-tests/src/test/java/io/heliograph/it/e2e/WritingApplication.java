@@ -19,7 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 /** Inserts numbered rows, one after the other, into the server that accepts them. */
 final class WritingApplication implements AutoCloseable {
 
-    /** Longer times without a write are worth a line. */
+    /** Gaps between two writes are recorded if they are longer than this. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     private final List<String> servers;
@@ -30,7 +30,7 @@ final class WritingApplication implements AutoCloseable {
     private int number;
 
     /**
-     * @param servers JDBC addresses
+     * @param servers JDBC URLs
      */
     private WritingApplication(List<String> servers) {
         this.servers = servers;
@@ -78,7 +78,7 @@ final class WritingApplication implements AutoCloseable {
                     LockSupport.parkNanos(Patience.of(Duration.ofMillis(1)).toNanos());
                 }
             } catch (SQLException e) {
-                // read-only or down: the next server, without taking the processor from the move
+                // read-only or down: pause before trying the next server, to leave CPU time for the reparent
                 LockSupport.parkNanos(5_000_000);
             }
         }

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Checks that all nodes end with the same state and the same list of failovers, and that each internal store matches
+ * Checks that all nodes end with the same state and the same history, and that each internal store matches
  * the state.
  */
 final class AgreementCheck {
@@ -36,9 +36,8 @@ final class AgreementCheck {
                 found.add(Violation.divergent("entries differ between " + first.node() + " and " + state.node() + ": "
                         + difference(first.entries(), state.entries())));
             }
-            if (!state.failovers().equals(first.failovers())) {
-                found.add(
-                        Violation.divergent("failover lists differ between " + first.node() + " and " + state.node()));
+            if (!state.changes().equals(first.changes())) {
+                found.add(Violation.divergent("histories differ between " + first.node() + " and " + state.node()));
             }
             if (!state.stored().equals(state.entries())) {
                 found.add(Violation.divergent("the internal store of " + state.node() + " differs from its state: "

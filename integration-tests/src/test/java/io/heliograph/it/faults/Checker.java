@@ -13,13 +13,13 @@ import java.util.List;
  * a write with a higher revision had ended. (In revision order, assign to each write the latest start so far: it is not
  * later than the end of the write.) {@link OrderCheck} checks this condition over all keys.
  *
- * <p>A write of unknown outcome never ends. It is included if its revision was seen anywhere. {@link FailoverCheck}
- * checks that each conditional failover found the expected master. A refused failover is a read of its key: its
+ * <p>A write of unknown outcome never ends. It is included if its revision was seen anywhere. {@link MasterChangeCheck}
+ * checks that each conditional publish found the expected master. A refused publish is a read of its key: its
  * position is between the write of the master that it returned and the next write of the key. The same condition must
  * hold for each key with these reads included. The checks need no search, and they reject every history that a search
  * with these revisions would reject.
  *
- * <p>{@link RegisterCheck} looks for an order of the failovers by itself, so that a wrong revision cannot hide a lost one.
+ * <p>{@link RegisterCheck} looks for an order of the master changes by itself, so that a wrong revision cannot hide a lost one.
  *
  * <p>A node serves reads from its applied state, so they may be stale. {@link ReadCheck} checks that a read returns a
  * written value, and that a node never returns an older value than before.
@@ -32,7 +32,7 @@ final class Checker {
         List<Violation> found = new ArrayList<>(writes.violations());
         found.addAll(OrderCheck.check(input, writes));
         found.addAll(FinalCheck.check(input, writes));
-        found.addAll(FailoverCheck.check(input, writes));
+        found.addAll(MasterChangeCheck.check(input, writes));
         found.addAll(RefusalCheck.check(input, writes));
         found.addAll(ReadCheck.check(input, writes));
         found.addAll(AgreementCheck.check(input));

@@ -3,13 +3,13 @@ package io.heliograph.it.faults;
 import java.util.List;
 
 /**
- * What {@link Checker} needs of a run: its operations, final states and failovers.
+ * What {@link Checker} needs of a run: its operations, final states and master changes.
  *
- * @param failovers the failover history of the whole run, oldest first
- * @param failoversCompleteFrom revision from which {@code failovers} is complete
+ * @param changes the history of master changes of the whole run, oldest first
+ * @param changesCompleteFrom revision from which {@code changes} is complete
  */
 record CheckerInput(
-        List<Operation> operations, List<FinalState> states, List<Failover> failovers, long failoversCompleteFrom) {
+        List<Operation> operations, List<FinalState> states, List<MasterChange> changes, long changesCompleteFrom) {
 
     /** The states of the nodes with the highest applied index. {@link AgreementCheck} reports nodes that are behind. */
     List<FinalState> newestStates() {

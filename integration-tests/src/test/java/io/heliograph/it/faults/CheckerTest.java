@@ -30,9 +30,9 @@ class CheckerTest {
                 .read("v2", 27, 28, 3)
                 .read("v5", 50, 51, 7)
                 .registered("m1", 0, 22, 4)
-                .failover("m2", "m1", 30, 40, 5)
-                .failoverRefused("m3", "m1", "m2", 35, 45)
-                .failover("m4", null, 46, 50, 6)
+                .publish("m2", "m1", 30, 40, 5)
+                .publishRefused("m3", "m1", "m2", 35, 45)
+                .publish("m4", null, 46, 50, 6)
                 .listed("m1", "m2", 5)
                 .listed("m2", "m4", 6)
                 .holds(KEY, "v5", 7)
@@ -46,9 +46,9 @@ class CheckerTest {
     void when_the_responses_fit_one_order_then_no_revision_is_needed() {
         assertThat(new SyntheticRun()
                         .registered("m1", 0, 10, 0)
-                        .failover("m2", "m1", 20, 60, 0)
-                        .failover("m3", "m2", 30, 50, 0)
-                        .failoverRefused("m4", "m1", "m3", 40, 70)
+                        .publish("m2", "m1", 20, 60, 0)
+                        .publish("m3", "m2", 30, 50, 0)
+                        .publishRefused("m4", "m1", "m3", 40, 70)
                         .numbered("m5", 7, null, 80, 90, 0)
                         .numbered("m6", 6, "m5", 85, 95, 0)
                         .holds(MASTER, "m5", 0)
@@ -57,19 +57,19 @@ class CheckerTest {
     }
 
     @Test
-    void when_an_acknowledged_failover_is_lost_then_no_order_fits_whatever_the_revisions_say() {
-        SyntheticRun base = new SyntheticRun().registered("m1", 0, 10, 1).failover("m2", "m1", 20, 30, 2);
-        assertThat(base.failover("m3", "m1", 40, 50, 3).checkWithoutRevisions())
+    void when_an_acknowledged_change_is_lost_then_no_order_fits_whatever_the_revisions_say() {
+        SyntheticRun base = new SyntheticRun().registered("m1", 0, 10, 1).publish("m2", "m1", 20, 30, 2);
+        assertThat(base.publish("m3", "m1", 40, 50, 3).checkWithoutRevisions())
                 .singleElement()
                 .asString()
                 .contains("the master is m2", "#3");
     }
 
     @Test
-    void when_the_last_master_or_the_number_of_a_tool_is_older_then_no_order_fits() {
+    void when_the_last_master_or_the_generation_is_older_then_no_order_fits() {
         assertThat(new SyntheticRun()
                         .registered("m1", 0, 10, 1)
-                        .failover("m2", null, 20, 30, 2)
+                        .publish("m2", null, 20, 30, 2)
                         .holds(MASTER, "m1", 2)
                         .checkWithoutRevisions())
                 .singleElement()
@@ -157,33 +157,33 @@ class CheckerTest {
     }
 
     @Test
-    void when_a_failover_is_listed_twice_then_it_was_written_twice() {
+    void when_a_change_is_listed_twice_then_it_was_written_twice() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
+                .publish("m2", null, 10, 20, 2)
                 .listed("m1", "m2", 2)
                 .listed("m2", "m2", 3)
                 .holds(MASTER, "m2", 3);
-        assertFound(run, Category.OTHER, "written twice: in the list");
+        assertFound(run, Category.OTHER, "written twice: in the history as");
     }
 
     @Test
-    void when_an_acknowledged_failover_is_not_listed_then_it_is_lost() {
+    void when_an_acknowledged_change_is_not_listed_then_it_is_lost() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
-                .failover("m3", null, 30, 40, 3)
+                .publish("m2", null, 10, 20, 2)
+                .publish("m3", null, 30, 40, 3)
                 .listed("m1", "m3", 3)
                 .holds(MASTER, "m3", 3);
-        assertFound(run, Category.LOST, "not in the list of failovers");
+        assertFound(run, Category.LOST, "not in the history");
     }
 
     @Test
-    void when_a_failover_is_older_than_the_list_then_it_is_not_lost() {
+    void when_a_change_is_older_than_the_list_then_it_is_not_lost() {
         List<Violation> found = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
-                .failover("m3", null, 30, 40, 3)
+                .publish("m2", null, 10, 20, 2)
+                .publish("m3", null, 30, 40, 3)
                 .listed("m2", "m3", 3)
                 .completeFrom(3)
                 .holds(MASTER, "m3", 3)
@@ -192,11 +192,11 @@ class CheckerTest {
     }
 
     @Test
-    void when_a_failover_does_not_start_from_the_previous_master_then_it_is_divergent() {
+    void when_a_change_does_not_start_from_the_previous_master_then_it_is_divergent() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
-                .failover("m3", null, 30, 40, 3)
+                .publish("m2", null, 10, 20, 2)
+                .publish("m3", null, 30, 40, 3)
                 .listed("m1", "m2", 2)
                 .listed("m1", "m3", 3)
                 .holds(MASTER, "m3", 3);
@@ -204,11 +204,11 @@ class CheckerTest {
     }
 
     @Test
-    void when_a_failover_is_executed_without_the_expected_master_then_it_is_reported() {
+    void when_a_publish_is_executed_without_the_expected_master_then_it_is_reported() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
-                .failover("m3", "m1", 11, 21, 3)
+                .publish("m2", null, 10, 20, 2)
+                .publish("m3", "m1", 11, 21, 3)
                 .listed("m1", "m2", 2)
                 .listed("m2", "m3", 3)
                 .holds(MASTER, "m3", 3);
@@ -219,9 +219,9 @@ class CheckerTest {
     void when_a_refusal_returns_a_master_that_was_replaced_before_then_it_is_out_of_order() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 20, 2)
-                .failover("m3", null, 30, 40, 3)
-                .failoverRefused("m4", "m1", "m2", 50, 60)
+                .publish("m2", null, 10, 20, 2)
+                .publish("m3", null, 30, 40, 3)
+                .publishRefused("m4", "m1", "m2", 50, 60)
                 .listed("m1", "m2", 2)
                 .listed("m2", "m3", 3)
                 .holds(MASTER, "m3", 3);
@@ -232,9 +232,9 @@ class CheckerTest {
     void when_refusals_return_masters_in_the_wrong_order_then_one_is_out_of_order() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failover("m2", null, 10, 100, 2)
-                .failoverRefused("m3", "m9", "m2", 20, 30)
-                .failoverRefused("m4", "m9", "m1", 40, 50)
+                .publish("m2", null, 10, 100, 2)
+                .publishRefused("m3", "m9", "m2", 20, 30)
+                .publishRefused("m4", "m9", "m1", 40, 50)
                 .listed("m1", "m2", 2)
                 .holds(MASTER, "m2", 2);
         assertFound(run, Category.OTHER, "out of order");
@@ -244,7 +244,7 @@ class CheckerTest {
     void when_a_refusal_returns_the_expected_master_then_it_is_reported() {
         SyntheticRun run = new SyntheticRun()
                 .registered("m1", 0, 5, 1)
-                .failoverRefused("m2", "m1", "m1", 10, 20)
+                .publishRefused("m2", "m1", "m1", 10, 20)
                 .holds(MASTER, "m1", 1);
         assertFound(run, Category.OTHER, "the returned master is the expected one");
     }

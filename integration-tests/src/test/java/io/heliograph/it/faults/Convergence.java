@@ -134,17 +134,17 @@ final class Convergence {
 
     /** Returns the final state of each running node. */
     List<FinalState> collectStates() throws InterruptedException {
-        Map<FaultNode, List<Failover>> failovers = new LinkedHashMap<>();
+        Map<FaultNode, List<MasterChange>> changes = new LinkedHashMap<>();
         for (FaultNode node : running()) {
             within(STORE_TIMEOUT, () -> entries(node, "").equals(entries(node, "&store=internal")));
-            List<Failover> listed = Monitor.failovers(client, node);
-            failovers.put(node, listed == null ? List.of() : listed);
+            List<MasterChange> listed = Monitor.changes(client, node);
+            changes.put(node, listed == null ? List.of() : listed);
         }
         // read all indexes again at the same time, because a leader may append its own entries at any time
         within(TIMEOUT, this::hasConverged);
         Map<FaultNode, JsonNode> statuses = lastStatuses;
         List<FinalState> states = new ArrayList<>();
-        failovers.forEach((node, listed) -> {
+        changes.forEach((node, listed) -> {
             JsonNode status = statuses.get(node);
             if (status == null) {
                 findings.add(Violation.other(node + " did not return its final state"));

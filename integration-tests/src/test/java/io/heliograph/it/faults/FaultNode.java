@@ -74,7 +74,7 @@ final class FaultNode {
             }
         });
         Map<String, Object> configuration = new LinkedHashMap<>();
-        configuration.put("cluster", CLUSTER);
+        configuration.put("group", CLUSTER);
         configuration.put("node", Map.of("id", id, "data-dir", data().toString()));
         Map<String, String> tls = Map.of("certificate", "node.pem", "key", "node.key", "ca", "ca.pem");
         configuration.put(
@@ -245,7 +245,7 @@ final class FaultNode {
     /**
      * Makes its disk slow or full. It counts as down meanwhile.
      *
-     * @param mayExit whether it can stop by itself
+     * @param mayExit whether the node may exit because of the fault
      */
     synchronized void impair(Consumer<Impairment> begin, boolean mayExit) {
         exitExpected |= mayExit;
@@ -254,7 +254,7 @@ final class FaultNode {
         begin.accept(impairment);
     }
 
-    /** Ends this. Starts the node if it has stopped. */
+    /** Ends the disk fault. Starts the node if it has stopped. */
     void recover(Client client) {
         impairment.end();
         synchronized (this) {
@@ -267,9 +267,9 @@ final class FaultNode {
         }
     }
 
-    /** Moves its clock, which must not matter. */
-    void moveClock(Duration ahead) {
-        impairment.moveClock(ahead);
+    /** Shifts its wall clock, which must not affect correctness. */
+    void shiftClock(Duration ahead) {
+        impairment.shiftClock(ahead);
     }
 
     /** Writes a thread dump to the log of the node. */

@@ -38,7 +38,7 @@ public final class FaultRun implements AutoCloseable {
     private final Group group;
     private final History history;
     private final Requests requests;
-    private final FailoverLog failovers = new FailoverLog(findings);
+    private final MasterChangeLog changes = new MasterChangeLog(findings);
 
     private FaultRun(Options options) {
         this.options = options;
@@ -87,7 +87,7 @@ public final class FaultRun implements AutoCloseable {
     /** Creates certificates and tokens for all nodes. Returns a client that uses them. */
     private Client createDeployment(Path directory, List<String> ids) {
         List<String> command = new ArrayList<>(
-                List.of("init", "--cluster", "faults", "--directory", directory.toString(), "--data-dir", "data"));
+                List.of("init", "--group", "faults", "--directory", directory.toString(), "--data-dir", "data"));
         for (String id : ids) {
             Network.Endpoint endpoint = network.endpoint(id);
             String raft = endpoint.raft();
@@ -112,7 +112,7 @@ public final class FaultRun implements AutoCloseable {
     private int run() throws InterruptedException {
         System.out.println(network.describe());
         startGroup();
-        Monitor monitor = new Monitor(group, client, failovers, timeline, findings);
+        Monitor monitor = new Monitor(group, client, changes, timeline, findings);
         Workload workload = new Workload(requests, group::active, options.seed(), clock);
         monitor.start();
         stores.startWatching();
@@ -143,7 +143,7 @@ public final class FaultRun implements AutoCloseable {
         group.active().forEach(group::launch);
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         for (String alias : Workload.ALIASES) {
-            while (!requests.setMaster(group.active().get(0), alias).join().isCommitted()) {
+            while (!requests.register(group.active().get(0), alias).join().isCommitted()) {
                 if (System.nanoTime() > deadline) {
                     throw new IllegalStateException("no write was committed within " + START_TIMEOUT.toSeconds()
                             + " s; last log lines:\n" + group.active().get(0).lastLines());
@@ -159,8 +159,8 @@ public final class FaultRun implements AutoCloseable {
         convergence.awaitStores(stores);
         stores.stopWatching();
         List<FinalState> states = convergence.collectStates();
-        states.forEach(state -> failovers.add(state.node(), state.failovers()));
-        CheckerInput input = new CheckerInput(history.all(), states, failovers.all(), failovers.completeFrom());
+        states.forEach(state -> changes.add(state.node(), state.changes()));
+        CheckerInput input = new CheckerInput(history.all(), states, changes.all(), changes.completeFrom());
         Checker.check(input).forEach(findings::add);
     }
 

@@ -95,7 +95,7 @@ final class FaultStores implements AutoCloseable {
         Objects.requireNonNull(internal.get(node)).wipe(deletion);
     }
 
-    /** Deletes all keys of a node. What they were counts for nothing any more. */
+    /** Deletes all keys of a node. The watcher forgets their revisions. */
     void forget(String node) {
         watches.stream()
                 .filter(watch -> watch.isOf(node))

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts each kind of fault. Only one fault at a time can hold the process of a node. Threads: the caller's only. */
 final class Faults {
-    /** For so long, a restored node runs beside the group. */
+    /** How long a restored node runs beside the group. */
     private static final Duration BESIDE = Duration.ofSeconds(3);
 
     private final Group group;
@@ -148,7 +148,7 @@ final class Faults {
     /**
      * Deletes the data of a node. Possible only after the previously wiped node has recovered, and while all members
      * vote. If one of three members is still catching up, the other two are the whole majority, and another lost disk
-     * would lose it for good.
+     * would lose it permanently.
      */
     Optional<Fault> wipe() {
         return replaceable().map(node -> {
@@ -212,8 +212,8 @@ final class Faults {
     }
 
     /**
-     * Restores a node that is cut off from everybody. When the links are back, the others must go on. Then an operator wipes the node
-     * and its stores.
+     * Restores a node that is cut off from all other nodes and clients. When the links are back, the others must continue. Then an operator
+     * wipes the node and its stores.
      */
     Optional<Fault> restore() {
         if (!network.supportsOneWayCuts()) {
@@ -227,7 +227,7 @@ final class Faults {
             cuts.add(links);
             cuts.add(clients);
             node.kill9();
-            node.runOffline("snapshot", "restore", "--survivor", "--give-up-the-old-group-of", FaultNode.CLUSTER);
+            node.runOffline("snapshot", "restore", "--survivor", "--abandon-group", FaultNode.CLUSTER);
             group.launch(node);
             WipeRecovery started = recovery(node);
             return new Fault("restore " + node + " while it is cut off", ids, () -> {
@@ -276,13 +276,13 @@ final class Faults {
         return new Fault(description, ids, () -> node.recover(client));
     }
 
-    /** Moves the clock of a node by up to an hour. */
+    /** Shifts the clock of a node by up to an hour. */
     Optional<Fault> clock() {
         Duration ahead = Duration.ofSeconds(random.nextInt(7_200) - 3_600);
         return impairable().map(node -> {
             Set<String> ids = hold(List.of(node));
-            node.moveClock(ahead);
-            return new Fault("clock of " + node + " moves by " + ahead, ids, () -> node.moveClock(Duration.ZERO));
+            node.shiftClock(ahead);
+            return new Fault("clock of " + node + " is shifted by " + ahead, ids, () -> node.shiftClock(Duration.ZERO));
         });
     }
 

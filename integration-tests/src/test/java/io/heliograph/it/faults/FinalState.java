@@ -9,7 +9,7 @@ import java.util.Map;
  * @param digest {@code index:hash}
  * @param entries every key of the replicated state
  * @param stored every key of the internal store of the node
- * @param failovers the node's list, newest first
+ * @param changes the node's list, newest first
  */
 record FinalState(
         String node,
@@ -17,4 +17,4 @@ record FinalState(
         String digest,
         Map<String, Versioned> entries,
         Map<String, Versioned> stored,
-        List<Failover> failovers) {}
+        List<MasterChange> changes) {}

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** Makes the disk of a node slow or full, or moves its clock, through a library that its process loads ({@code faults.c}). */
+/** Makes the disk of a node slow or full, or shifts its clock, through a library that its process loads ({@code faults.c}). */
 final class Impairment {
     private static final String LIBRARY = System.getProperty("heliograph.faults.library", "");
     private static final int FIELDS = 3;
@@ -45,7 +45,7 @@ final class Impairment {
         set(0, 1, 0);
     }
 
-    void moveClock(Duration ahead) {
+    void shiftClock(Duration ahead) {
         set(0, 0, ahead.toSeconds());
     }
 

@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls every node once a second. Reports two leaders in one term and different states at one index, and collects
- * failovers before nodes drop them. Runs in its own thread.
+ * master changes before nodes drop them. Runs in its own thread.
  */
 final class Monitor {
     private static final long PAUSE_MILLIS = 1_000;
-    private static final int FAILOVERS_EVERY = 10;
+    private static final int HISTORY_EVERY = 10;
 
     private record NodeDigest(String node, String hash) {}
 
     private final Group group;
     private final Client client;
-    private final FailoverLog failovers;
+    private final MasterChangeLog changes;
     private final Timeline timeline;
     private final Findings findings;
     private final Map<Long, NodeDigest> digests = new HashMap<>();
@@ -31,10 +31,10 @@ final class Monitor {
     private final Thread thread = new Thread(this::run, "monitor");
     private volatile boolean stopped;
 
-    Monitor(Group group, Client client, FailoverLog failovers, Timeline timeline, Findings findings) {
+    Monitor(Group group, Client client, MasterChangeLog changes, Timeline timeline, Findings findings) {
         this.group = group;
         this.client = client;
-        this.failovers = failovers;
+        this.changes = changes;
         this.timeline = timeline;
         this.findings = findings;
         thread.setDaemon(true);
@@ -61,8 +61,8 @@ final class Monitor {
                     .filter(Group::isLeader)
                     .max(Comparator.comparingLong(status -> status.path("term").asLong()))
                     .ifPresent(this::recordVoters);
-            if (round % FAILOVERS_EVERY == 0) {
-                statuses.keySet().stream().findAny().ifPresent(this::collectFailovers);
+            if (round % HISTORY_EVERY == 0) {
+                statuses.keySet().stream().findAny().ifPresent(this::collectChanges);
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -104,23 +104,23 @@ final class Monitor {
         timeline.voters(voters);
     }
 
-    private void collectFailovers(FaultNode node) {
-        List<Failover> listed = failovers(client, node);
+    private void collectChanges(FaultNode node) {
+        List<MasterChange> listed = changes(client, node);
         if (listed != null) {
-            failovers.add(node.id(), listed);
+            changes.add(node.id(), listed);
         }
     }
 
-    /** The failovers that a node lists, newest first; null if it does not respond. */
-    static @Nullable List<Failover> failovers(Client client, FaultNode node) {
-        Client.Response response = client.send(node.url(), "GET", "/v1/failovers", null, Client.TIMEOUT)
+    /** The master changes that a node lists, newest first; null if it does not respond. */
+    static @Nullable List<MasterChange> changes(Client client, FaultNode node) {
+        Client.Response response = client.send(node.url(), "GET", "/v1/history", null, Client.TIMEOUT)
                 .join();
         if (response.status() != 200) {
             return null;
         }
-        List<Failover> listed = new ArrayList<>();
+        List<MasterChange> listed = new ArrayList<>();
         response.body()
-                .forEach(each -> listed.add(new Failover(
+                .forEach(each -> listed.add(new MasterChange(
                         each.path("cluster").asText(),
                         each.path("from").asText(),
                         each.path("to").asText(),

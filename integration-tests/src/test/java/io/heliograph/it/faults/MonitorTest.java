@@ -17,7 +17,7 @@ class MonitorTest {
     private final Monitor monitor = new Monitor(
             new Group(List.of(), 0, client),
             client,
-            new FailoverLog(findings),
+            new MasterChangeLog(findings),
             new Timeline(() -> 0, Set.of()),
             findings);
 

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
  * @param id unique in the run
  * @param key key that was written or read; for a cluster, the key of its master
  * @param value value to write, unique in the run; null for reads
- * @param expected expected master of a conditional failover, otherwise null
- * @param generation number of the failover in its tool; 0 for none
+ * @param expected expected master of a conditional publish, otherwise null
+ * @param generation the request's generation; 0 for none
  * @param node id of the node that received the request
  * @param start time before the request was sent
  * @param end time after the response or the timeout
  * @param revision revision of the committed write or of the value that was read; 0 for none
- * @param seen value that was read, or the actual master from a refused failover; null for none
+ * @param seen value that was read, or the actual master from a refused publish; null for none
  * @param detail status code, or the reason for a missing response
  */
 record Operation(
@@ -34,8 +34,8 @@ record Operation(
 
     enum Kind {
         PUT,
-        SET_MASTER,
-        FAILOVER,
+        REGISTER,
+        PUBLISH,
         READ
     }
 

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that an operation has a later position than all operations that ended before it started. The position of a
- * write is its revision, compared over all keys. A refused failover is compared with the operations on its key. Its
+ * write is its revision, compared over all keys. A refused publish is compared with the operations on its key. Its
  * position is directly after the write of the master that it returned.
  */
 final class OrderCheck {
-    /** An operation and its position: twice the revision, and one more for a refused failover. */
+    /** An operation and its position: twice the revision, and one more for a refused publish. */
     private record Positioned(Operation operation, long position) {
         boolean isAfter(Positioned other) {
             boolean bothRefusals = (position & 1) == 1;

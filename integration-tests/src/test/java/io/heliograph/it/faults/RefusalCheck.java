@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a refused conditional failover returns the actual master: a master that was written before and is not the
+ * Checks that a refused conditional publish returns the actual master: a master that was written before and is not the
  * expected one. {@link OrderCheck} checks that it can have been the master at that time.
  */
 final class RefusalCheck {
@@ -28,7 +28,7 @@ final class RefusalCheck {
     }
 
     /**
-     * The write of the master that a refused failover returned; null for other operations and for an unknown master.
+     * The write of the master that a refused publish returned; null for other operations and for an unknown master.
      */
     static @Nullable Operation writeOfActualMaster(Operation refused, WriteIndex writes) {
         return isRefusal(refused) ? writes.find(refused.key(), refused.seen()) : null;
@@ -42,8 +42,8 @@ final class RefusalCheck {
         if (actual.value() != null && actual.value().equals(refused.expected())) {
             return "the returned master is the expected one";
         }
-        if (writes.revision(actual) == 0 && input.failoversCompleteFrom() == 0) {
-            return "the returned master is in no list of failovers";
+        if (writes.revision(actual) == 0 && input.changesCompleteFrom() == 0) {
+            return "the returned master is in no history entry";
         }
         return null;
     }

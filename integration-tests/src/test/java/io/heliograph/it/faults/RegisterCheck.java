@@ -16,12 +16,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the masters of each cluster without revisions: only by what clients sent and received, and by the documented rules for {@code expected} and
- * {@code generation}. Looks for an order in which each response is right, and which no request leaves that had ended before another one began
- * (Wing and Gong). Other checks trust the revisions; this one does not.
+ * Checks the masters of each cluster without revisions: only by what clients sent and received, and by the documented rules for
+ * {@code expected} and {@code generation}. Searches for a linearization: an order that explains every response and
+ * respects real time (Wing and Gong). Other checks trust the revisions; this one does not.
  */
 final class RegisterCheck {
-    /** Beyond that, the history is too large to decide. */
+    /** Limit of the search; a history that needs more is reported as undecided. */
     private static final int MAX_VISITED = 2_000_000;
 
     /**
@@ -30,7 +30,7 @@ final class RegisterCheck {
     private record Step(BitSet done, @Nullable String master, long generation) {}
 
     private final List<Operation> operations;
-    /** Null if no node knows it. */
+    /** Null if no node has the key. */
     private final @Nullable String last;
 
     /** Operations that certainly took effect, or were certainly refused. */
@@ -60,7 +60,7 @@ final class RegisterCheck {
                     .findFirst()
                     .orElse(null);
             seen.add(String.valueOf(last));
-            // a write without a response that nobody has seen may have been lost, but its generation counts
+            // a write of unknown outcome whose value was never read may still have raised the generation
             List<Operation> relevant = all.stream()
                     .filter(each ->
                             each.outcome() != Outcome.UNKNOWN || each.generation() > 0 || seen.contains(each.value()))
@@ -74,7 +74,7 @@ final class RegisterCheck {
         return found;
     }
 
-    /** Empty if there is an order. */
+    /** Empty if a linearization exists. */
     private String problem() {
         Deque<Step> open = new ArrayDeque<>(List.of(new Step(new BitSet(), null, 0)));
         Set<Step> visited = new HashSet<>();

@@ -41,18 +41,18 @@ final class Requests {
         return send(node, new Intent(id, Kind.PUT, key, value, null, 0), "PUT", "/v1/kv/" + key, body);
     }
 
-    CompletableFuture<Operation> setMaster(FaultNode node, String alias) {
+    CompletableFuture<Operation> register(FaultNode node, String alias) {
         long id = history.nextId();
         String master = uniqueMaster(id);
-        String body = Client.json(Map.of("master", master));
-        Intent intent = new Intent(id, Kind.SET_MASTER, MASTERS + alias, master, null, 0);
-        return send(node, intent, "PUT", "/v1/clusters/" + alias, body);
+        String body = Client.json(Map.of("master", master, "register", true));
+        Intent intent = new Intent(id, Kind.REGISTER, MASTERS + alias, master, null, 0);
+        return send(node, intent, "PUT", "/v1/clusters/" + alias + "/master", body);
     }
 
     /**
      * @param generation 0 for none
      */
-    CompletableFuture<Operation> failover(FaultNode node, String alias, @Nullable String expected, long generation) {
+    CompletableFuture<Operation> publish(FaultNode node, String alias, @Nullable String expected, long generation) {
         long id = history.nextId();
         String master = uniqueMaster(id);
         Map<String, Object> body = new HashMap<>(Map.of("master", master, "reason", "operation " + id));
@@ -62,8 +62,8 @@ final class Requests {
         if (generation > 0) {
             body.put("generation", generation);
         }
-        Intent intent = new Intent(id, Kind.FAILOVER, MASTERS + alias, master, expected, generation);
-        return send(node, intent, "POST", "/v1/clusters/" + alias + "/failover", Client.json(body));
+        Intent intent = new Intent(id, Kind.PUBLISH, MASTERS + alias, master, expected, generation);
+        return send(node, intent, "PUT", "/v1/clusters/" + alias + "/master", Client.json(body));
     }
 
     CompletableFuture<Operation> read(FaultNode node, String key) {

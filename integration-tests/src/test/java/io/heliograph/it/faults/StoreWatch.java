@@ -59,7 +59,7 @@ final class StoreWatch implements AutoCloseable {
         return name.endsWith(" of " + node);
     }
 
-    /** Deletes the keys between two reads, and forgets what they were. */
+    /** Deletes the keys between two reads, and forgets their revisions. */
     synchronized void forget(Runnable deletion) {
         deletion.run();
         checkers.clear();

@@ -14,7 +14,7 @@ final class SyntheticRun {
     static final String MASTER = Requests.MASTERS + "faults1";
 
     private final List<Operation> operations = new ArrayList<>();
-    private final List<Failover> failovers = new ArrayList<>();
+    private final List<MasterChange> changes = new ArrayList<>();
     private final Map<String, Versioned> entries = new TreeMap<>();
     private final List<FinalState> otherStates = new ArrayList<>();
     private long completeFrom;
@@ -52,24 +52,24 @@ final class SyntheticRun {
     }
 
     SyntheticRun registered(String master, long start, long end, long revision) {
-        return add(Kind.SET_MASTER, MASTER, master, null, start, end, Outcome.DONE, revision, null);
+        return add(Kind.REGISTER, MASTER, master, null, start, end, Outcome.DONE, revision, null);
     }
 
-    SyntheticRun failover(String master, @Nullable String expected, long start, long end, long revision) {
-        return add(Kind.FAILOVER, MASTER, master, expected, start, end, Outcome.DONE, revision, null);
+    SyntheticRun publish(String master, @Nullable String expected, long start, long end, long revision) {
+        return add(Kind.PUBLISH, MASTER, master, expected, start, end, Outcome.DONE, revision, null);
     }
 
-    SyntheticRun failoverRefused(String master, String expected, String actual, long start, long end) {
-        return add(Kind.FAILOVER, MASTER, master, expected, start, end, Outcome.REFUSED, 0, actual);
+    SyntheticRun publishRefused(String master, String expected, String actual, long start, long end) {
+        return add(Kind.PUBLISH, MASTER, master, expected, start, end, Outcome.REFUSED, 0, actual);
     }
 
-    /** Accepted by its tool's number, or refused with the actual master. */
+    /** A publish with a generation: accepted, or refused with the actual master. */
     SyntheticRun numbered(
             String master, long generation, @Nullable String actual, long start, long end, long revision) {
         Outcome outcome = actual == null ? Outcome.DONE : Outcome.REFUSED;
         operations.add(new Operation(
                 operations.size() + 1L,
-                Kind.FAILOVER,
+                Kind.PUBLISH,
                 MASTER,
                 master,
                 null,
@@ -85,7 +85,7 @@ final class SyntheticRun {
     }
 
     SyntheticRun listed(String from, String to, long revision) {
-        failovers.add(new Failover("faults1", from, to, "", revision));
+        changes.add(new MasterChange("faults1", from, to, "", revision));
         return this;
     }
 
@@ -107,13 +107,13 @@ final class SyntheticRun {
 
     List<Violation> checkWithoutRevisions() {
         return RegisterCheck.check(new CheckerInput(
-                operations, List.of(new FinalState("dc1", 100, "100:aa", entries, entries, List.of())), failovers, 0));
+                operations, List.of(new FinalState("dc1", 100, "100:aa", entries, entries, List.of())), changes, 0));
     }
 
     List<Violation> check() {
         List<FinalState> states = new ArrayList<>();
         states.add(new FinalState("dc1", 100, "100:aa", entries, entries, List.of()));
         states.addAll(otherStates);
-        return Checker.check(new CheckerInput(operations, states, failovers, completeFrom));
+        return Checker.check(new CheckerInput(operations, states, changes, completeFrom));
     }
 }

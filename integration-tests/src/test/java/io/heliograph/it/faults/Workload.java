@@ -87,11 +87,11 @@ final class Workload {
             } else {
                 String alias = ALIASES.get(random.nextInt(ALIASES.size()));
                 String expected = random.nextBoolean() ? masters.get(alias) : null;
-                // some calls of the tool are late
+                // some requests carry a stale generation
                 boolean hasGeneration = expected == null && random.nextBoolean();
                 long generation = hasGeneration ? Math.max(1, generations.incrementAndGet() - random.nextInt(3)) : 0;
                 Operation done =
-                        requests.failover(node, alias, expected, generation).join();
+                        requests.publish(node, alias, expected, generation).join();
                 avoidIfUnreachable(node, done);
                 rememberMaster(alias, done);
             }

@@ -29,9 +29,9 @@ final class WriteIndex {
         input.operations().stream()
                 .filter(read -> read.kind() == Kind.READ && read.seen() != null)
                 .forEach(read -> recordSeen(read.key(), read.seen(), read.revision(), "a read, " + read));
-        input.failovers()
+        input.changes()
                 .forEach(each -> recordSeen(
-                        Requests.MASTERS + each.alias(), each.to(), each.revision(), "the list of failovers, " + each));
+                        Requests.MASTERS + each.alias(), each.to(), each.revision(), "the history, " + each));
         for (FinalState state : input.states()) {
             state.entries().forEach((key, entry) -> {
                 if (isWorkloadKey(key)) {

@@ -156,7 +156,7 @@ public final class Browser implements AutoCloseable {
         inSession("POST", "/se/log", Map.of("type", "browser"))
                 .forEach(entry -> messages.add(entry.path("level").asText() + " "
                         + entry.path("message").asText()));
-        // on a slow machine, the browser's own first page has something to say
+        // on a slow machine, the browser's start page logs messages of its own
         messages.removeIf(message -> message.matches("(?s)[A-Z]+ chrome://.*"));
         return messages;
     }

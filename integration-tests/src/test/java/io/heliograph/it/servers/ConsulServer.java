@@ -247,7 +247,7 @@ public final class ConsulServer extends RealServer {
      * @param index index of the previous response; 0 returns at once
      */
     public Changed awaitChange(String prefix, long index, Duration wait) {
-        // without "consistent", a server that has just started returns values from before its end
+        // without "consistent", a server that has just started can return stale values
         String query = "recurse&consistent&index=" + index + "&wait=" + wait.toMillis() + "ms";
         HttpResponse<String> response = send("GET", "/v1/kv/" + prefix, query, "");
         long next = response.headers().firstValueAsLong("X-Consul-Index").orElse(0);
@@ -291,7 +291,7 @@ public final class ConsulServer extends RealServer {
         return response.body();
     }
 
-    /** Whether it believes to be the leader of its datacenter. Fails if it does not respond. */
+    /** Whether it considers itself the leader of its datacenter. Fails if it does not respond. */
     boolean leads() {
         try {
             return "Leader"

@@ -44,7 +44,7 @@ public final class GreetingServer implements AutoCloseable {
                 thread.setDaemon(true);
                 thread.start();
             } catch (IOException e) {
-                // the end
+                // the server is closed
             }
         }
     }
@@ -54,7 +54,7 @@ public final class GreetingServer implements AutoCloseable {
             client.getOutputStream().write((address() + "\n").getBytes(StandardCharsets.UTF_8));
             client.getInputStream().read();
         } catch (IOException e) {
-            // a health check, which resets its connection, or the end
+            // a health check, which resets its connection, or the server is closed
         } finally {
             clients.remove(client);
         }

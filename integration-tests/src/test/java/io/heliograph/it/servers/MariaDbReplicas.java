@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** MariaDB servers that replicate from the first one. Their user {@value #OBSERVER} may see that. Numbers begin with 1. */
+/** MariaDB servers that replicate from the first one. The user {@value #MONITOR} may probe them. Servers are numbered from 1. */
 public final class MariaDbReplicas implements AutoCloseable {
 
-    public static final String OBSERVER = "helio";
-    public static final String MOVER = "mover";
+    public static final String MONITOR = "helio";
+    public static final String ADMIN = "reparent";
     public static final String APPLICATION = "shop";
     public static final String PASSWORD = "observe";
 
@@ -42,7 +42,7 @@ public final class MariaDbReplicas implements AutoCloseable {
         return login(user, PASSWORD);
     }
 
-    /** The same for a user who may replicate. */
+    /** The login of a user with the privilege REPLICATION SLAVE. */
     public static Map<String, String> replicationLogin() {
         return login(Databases.USER, Databases.PASSWORD);
     }
@@ -70,7 +70,7 @@ public final class MariaDbReplicas implements AutoCloseable {
     private void configure(int number) throws SQLException {
         createUser(number);
         if (number > 1) {
-            follow(number, 1);
+            repoint(number, 1);
         }
     }
 
@@ -103,8 +103,8 @@ public final class MariaDbReplicas implements AutoCloseable {
         run(
                 number,
                 "set sql_log_bin = 0",
-                "create user " + OBSERVER + "@'%' identified by '" + PASSWORD + "'",
-                "grant slave monitor on *.* to " + OBSERVER + "@'%'");
+                "create user " + MONITOR + "@'%' identified by '" + PASSWORD + "'",
+                "grant slave monitor on *.* to " + MONITOR + "@'%'");
     }
 
     /** Creates a user who cannot write to a read-only server, on all servers. */
@@ -115,25 +115,25 @@ public final class MariaDbReplicas implements AutoCloseable {
                 "grant all on " + Databases.NAME + ".* to " + APPLICATION + "@'%'");
     }
 
-    /** Lets the observer move the master, too. */
-    public void grantMoves(int number) throws SQLException {
+    /** Grants the monitoring user the privileges for switchover and failover. */
+    public void grantAdminPrivileges(int number) throws SQLException {
         run(
                 number,
                 "set sql_log_bin = 0",
                 "grant replication slave admin, replication master admin, read only admin, connection admin, process, binlog monitor, event, set user,"
-                        + " reload on *.* to " + OBSERVER
+                        + " reload on *.* to " + MONITOR
                         + "@'%'");
     }
 
-    /** Creates another user who moves the master, while the observer sees clients that wait. */
-    public void createMover(int number) throws SQLException {
+    /** Creates a separate user for switchover and failover, and lets the monitoring user see blocked commits. */
+    public void createAdmin(int number) throws SQLException {
         run(
                 number,
                 "set sql_log_bin = 0",
-                "grant process on *.* to " + OBSERVER + "@'%'",
-                "create user " + MOVER + "@'%' identified by '" + PASSWORD + "'",
+                "grant process on *.* to " + MONITOR + "@'%'",
+                "create user " + ADMIN + "@'%' identified by '" + PASSWORD + "'",
                 "grant slave monitor, replication slave admin, replication master admin, read only admin, connection admin, process, binlog monitor,"
-                        + " event, set user, reload on *.* to " + MOVER
+                        + " event, set user, reload on *.* to " + ADMIN
                         + "@'%'");
     }
 
@@ -145,7 +145,7 @@ public final class MariaDbReplicas implements AutoCloseable {
         createUser(number);
     }
 
-    public void follow(int replica, int source) throws SQLException {
+    public void repoint(int replica, int source) throws SQLException {
         run(
                 replica,
                 "stop slave",

@@ -120,7 +120,7 @@ public final class MariaDbServer extends RealServer {
         return Databases.USER;
     }
 
-    /** An account with all rights and the same password. */
+    /** An account with all privileges and the same password. */
     public String administrator() {
         return ServerBinaries.mariadbd().isPresent() ? Databases.USER : "root";
     }

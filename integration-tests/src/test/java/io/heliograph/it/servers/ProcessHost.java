@@ -73,7 +73,7 @@ public final class ProcessHost implements ServerHost {
         Commands.signal(name, tree().subList(0, 1));
     }
 
-    /** Sends SIGTERM, waits for the end and returns the exit code. */
+    /** Sends SIGTERM, waits for the process to exit and returns the exit code. */
     public int terminate() {
         signal("TERM");
         return awaitExit();

@@ -48,7 +48,7 @@ class ConsulQuorumIT {
 
     private static final Duration RECOVERY = Patience.seconds(60);
 
-    /** As docs/connect/haproxy-consul.md recommends. */
+    /** As docs/how-to/connect/haproxy-consul.md recommends. */
     private static final String ONLY_CURRENT_DNS = "dns_config { allow_stale = false }";
 
     private static final int QUEUED_READS = 20;
@@ -96,7 +96,7 @@ class ConsulQuorumIT {
                 .isSubsetOf(SteadyWrites.UNCONFIRMED);
     }
 
-    /** A proxy can ask any of them. */
+    /** A proxy can query the DNS interface of any server. */
     @Test
     void when_a_master_is_delivered_then_the_dns_of_every_server_has_it() {
         StoreAdapter store = open(consul.leader(), LONG_TIMEOUT);
@@ -126,7 +126,7 @@ class ConsulQuorumIT {
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(maxDuration(SHORT_TIMEOUT));
     }
 
-    /** The first response counts: servers that have just returned can be late. */
+    /** Checks only the first response, because a server that has just restarted can lag. */
     private static void assertStored(StoreAdapter store, WriteSet set) {
         assertThat(byKey(Awaitility.await()
                         .atMost(RECOVERY)

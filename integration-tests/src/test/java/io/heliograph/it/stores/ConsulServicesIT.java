@@ -208,7 +208,7 @@ class ConsulServicesIT {
     }
 
     @Test
-    void when_somebody_else_has_the_service_then_it_is_left_alone() {
+    void when_another_application_owns_the_service_then_it_is_left_alone() {
         consul.call(
                 "PUT",
                 "/v1/catalog/register",
@@ -225,7 +225,8 @@ class ConsulServicesIT {
         assertThat(addresses("orders-master")).containsExactly(":99");
         assertThat(addresses("billing-master")).containsExactly("10.0.0.5:3306");
         assertThat(consul.get("mysql/master/orders")).contains("10.0.0.1:3306");
-        assertThat(store.serviceProblem()).contains("1 of 2", "somebody else has a service 'orders-master'");
+        assertThat(store.serviceProblem())
+                .contains("1 of 2", "another application has registered a service 'orders-master'");
     }
 
     @Test
@@ -238,6 +239,6 @@ class ConsulServicesIT {
         assertThat(consul.call("GET", "/v1/catalog/node/heliograph-masters", ""))
                 .contains("10.9.9.9");
         assertThat(addresses("orders-master")).isEmpty();
-        assertThat(store.serviceProblem()).contains("a node 'heliograph-masters' of somebody else");
+        assertThat(store.serviceProblem()).contains("a node 'heliograph-masters' that another application registered");
     }
 }

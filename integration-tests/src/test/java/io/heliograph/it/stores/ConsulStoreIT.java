@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("quick")
 class ConsulStoreIT extends ServerStoreContract {
 
-    /** Longer than a change takes to be reported. */
+    /** Upper bound of the time until a change is reported. */
     private static final Duration QUIET = Duration.ofSeconds(3);
 
     private final ConsulServer consul = ConsulServer.start("dc1");
@@ -46,7 +46,7 @@ class ConsulStoreIT extends ServerStoreContract {
     }
 
     @Test
-    void when_somebody_changes_a_key_then_its_tree_is_reported_but_not_for_our_own_writes() {
+    void when_another_client_changes_a_key_then_its_tree_is_reported_but_not_for_our_own_writes() {
         BlockingQueue<String> changed = new LinkedBlockingQueue<>();
         deliver(cluster(tree() + "/a", 1));
         store().watch(List.of(tree()), changed::add);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Observing database servers over TLS. */
+/** Probes of database servers over TLS. */
 @Tag("standalone")
 class DatabaseTlsIT {
 
@@ -81,16 +81,16 @@ class DatabaseTlsIT {
         HostPort server = HostPort.parse(address);
         try (trusting;
                 other) {
-            assertThat(trusting.ask(server.host(), server.port(), TIMEOUT)
+            assertThat(trusting.probe(server.host(), server.port(), TIMEOUT)
                             .join()
                             .isWritable())
                     .isTrue();
-            // a name that leads to another server since yesterday
+            // a host name that the certificate does not cover
             assertThatThrownBy(
-                            () -> trusting.askOnce("localhost", server.port()).join())
+                            () -> trusting.probeOnce("localhost", server.port()).join())
                     .hasMessageContaining("TLS");
             assertThatThrownBy(() ->
-                            other.ask(server.host(), server.port(), TIMEOUT).join())
+                            other.probe(server.host(), server.port(), TIMEOUT).join())
                     .hasRootCauseInstanceOf(Exception.class)
                     .cause()
                     .isInstanceOf(ServerError.class)
@@ -121,7 +121,7 @@ class DatabaseTlsIT {
         }
     }
 
-    /** A hostile server can pass the password, or its proof, on to another one. It has no key of the node. */
+    /** A hostile server could relay the password, or the challenge response, to another server, but lacks the node's private key. */
     private static void checkCertificate(
             String jdbcUrl, String administrator, String password, String address, String right) throws Exception {
         try (Connection connection = DriverManager.getConnection(jdbcUrl, administrator, password);
@@ -137,7 +137,7 @@ class DatabaseTlsIT {
                             new TlsFiles(own.resolve("node.pem"), own.resolve("node.key"), own.resolve("ca.pem")))
                     .filter(each -> !node.isEmpty());
             try (DatabaseProbe probe = mysql(login("helio", PASSWORD, files, shown))) {
-                Throwable failure = probe.askOnce(server.host(), server.port())
+                Throwable failure = probe.probeOnce(server.host(), server.port())
                         .handle((answer, thrown) -> thrown)
                         .join();
                 assertThat(String.valueOf(failure)).as(node).contains(node.equals("dc1") ? "null" : "Access denied");
@@ -146,7 +146,7 @@ class DatabaseTlsIT {
     }
 
     @Test
-    void when_an_account_requires_the_certificate_of_a_node_then_nobody_else_can_use_its_password() throws Exception {
+    void when_an_account_requires_the_certificate_of_a_node_then_its_password_alone_is_rejected() throws Exception {
         try (MariaDbServer server = MariaDbServer.start(
                 "--ssl-ca=" + files.resolve("ca.pem"),
                 "--ssl-cert=" + files.resolve("node.pem"),
@@ -161,7 +161,7 @@ class DatabaseTlsIT {
 
     /** MySQL sends its public key, with which the password is encrypted. */
     @Test
-    void when_mysql_is_asked_without_tls_then_a_new_user_can_log_in_if_its_key_is_trusted() throws Exception {
+    void when_mysql_is_probed_without_tls_then_a_new_user_can_log_in_if_its_key_is_trusted() throws Exception {
         try (MySqlServer server = MySqlServer.start();
                 Connection connection =
                         DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
@@ -172,13 +172,13 @@ class DatabaseTlsIT {
             try (DatabaseProbe wrong = mysql(new DatabaseLogin("helio", "wrong", null, true));
                     DatabaseProbe careful = mysql(new DatabaseLogin("helio", PASSWORD, null, false));
                     DatabaseProbe right = mysql(new DatabaseLogin("helio", PASSWORD, null, true))) {
-                assertThatThrownBy(() -> careful.ask(address.host(), address.port(), TIMEOUT)
+                assertThatThrownBy(() -> careful.probe(address.host(), address.port(), TIMEOUT)
                                 .join())
                         .hasMessageContaining("trust-server-keys");
-                assertThatThrownBy(() -> wrong.ask(address.host(), address.port(), TIMEOUT)
+                assertThatThrownBy(() -> wrong.probe(address.host(), address.port(), TIMEOUT)
                                 .join())
                         .hasMessageContaining("Access denied");
-                assertThat(right.ask(address.host(), address.port(), TIMEOUT)
+                assertThat(right.probe(address.host(), address.port(), TIMEOUT)
                                 .join()
                                 .isWritable())
                         .isTrue();

@@ -112,7 +112,7 @@ final class SteadyWrites implements AutoCloseable {
     void awaitMore() throws Exception {
         long next = delivered.get() + 5;
         long seen = views.get() + 5;
-        Awaitility.await("writes to " + head + " go on")
+        Awaitility.await("writes to " + head + " to continue")
                 .atMost(MAX_WAIT)
                 .until(() -> isOver() || (delivered.get() >= next && views.get() >= seen));
         if (isOver()) {

@@ -453,7 +453,7 @@ abstract class StoreAdapterContract {
     }
 
     @Test
-    void when_the_store_belongs_to_another_cluster_then_nothing_is_written_until_it_is_adopted() throws StoreException {
+    void when_the_store_belongs_to_another_group_then_nothing_is_written_until_it_is_adopted() throws StoreException {
         String head = tree + "/a";
         deliver(cluster(head, 7));
         try (StoreAdapter others = open(new Owner("billing"), LONG_TIMEOUT)) {

@@ -77,7 +77,7 @@ class ZooKeeperEnsembleIT {
     }
 
     @Test
-    void when_servers_are_killed_one_after_the_other_then_writes_go_on() {
+    void when_servers_are_killed_one_after_the_other_then_writes_continue() {
         try (StoreAdapter store = open(connectString())) {
             assertDelivered(store, cluster("killed/a", 1));
             long revision = 2;
@@ -91,7 +91,7 @@ class ZooKeeperEnsembleIT {
     }
 
     @Test
-    void when_servers_hang_one_after_the_other_then_writes_go_on() {
+    void when_servers_hang_one_after_the_other_then_writes_continue() {
         try (StoreAdapter store = open(connectString())) {
             assertDelivered(store, cluster("hanging/a", 1));
             long revision = 2;

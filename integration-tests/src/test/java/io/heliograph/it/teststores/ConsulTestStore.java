@@ -10,7 +10,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 
-/** A Consul with ACLs; the anonymous token has all rights until a test restricts it. */
+/** A Consul with ACLs; the anonymous token has all permissions until a test restricts it. */
 public final class ConsulTestStore implements TestStore {
     private static final String MANAGEMENT_TOKEN = "6f0f1a4e-0b5d-4f5e-9d0a-3c1f7f1b2a90";
     private static final String ACL =

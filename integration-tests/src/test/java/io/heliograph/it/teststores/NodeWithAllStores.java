@@ -91,7 +91,7 @@ public final class NodeWithAllStores implements AutoCloseable {
         return group().node("dc1");
     }
 
-    /** Watches a cluster in every store but the internal one, past the relays, until this is closed. */
+    /** Watches a cluster in every store but the internal one, bypassing the relays, until this is closed. */
     public Map<String, KeyWatcher> watch(String alias) {
         Map<String, KeyWatcher> started = new LinkedHashMap<>();
         stores.forEach((name, store) -> started.put(name, store.watch(alias)));
@@ -108,9 +108,9 @@ public final class NodeWithAllStores implements AutoCloseable {
         return watcher;
     }
 
-    /** Sets a master; a query string may follow the alias. */
-    public void set(String alias, String master) {
-        node().put("/v1/clusters/" + alias, Map.of("master", master)).orThrow();
+    /** Publishes a master, and registers the cluster if it is new. */
+    public void publish(String alias, String master) {
+        node().publish(alias, master).orThrow();
     }
 
     /** A field of a store's status as text. */

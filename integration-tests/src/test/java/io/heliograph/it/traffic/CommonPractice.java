@@ -8,9 +8,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What many use today. The promotion script publishes the master to every Consul that it reaches. Once a minute, one observer publishes
- * each server that is writable and has no source, as orchestrator does for masters with the alias of the cluster; the last one wins.
- * HAProxy is reloaded after each change.
+ * The usual set-up without Heliograph, for comparison. The promotion script publishes the master to every Consul that it reaches.
+ * Once a minute, one observer publishes each server that is writable and has no source, as orchestrator does for masters with the
+ * alias of the cluster; the last one wins. HAProxy is reloaded after each change.
  */
 final class CommonPractice implements Practice {
 
@@ -61,7 +61,7 @@ final class CommonPractice implements Practice {
                 try {
                     centre.consul().put(EntryRecorder.KEY, master.database().address());
                 } catch (RuntimeException e) {
-                    // this Consul is down; nobody tries again
+                    // this Consul is down, and the script does not retry
                 }
             }
         }

@@ -67,7 +67,7 @@ final class DataCentre implements AutoCloseable {
         return number;
     }
 
-    /** Starts a command in the namespace when it is put before it. */
+    /** Command prefix that runs a command in the namespace. */
     List<String> inside() {
         return inside;
     }
@@ -132,7 +132,7 @@ final class DataCentre implements AutoCloseable {
      * A row that an application wrote.
      *
      * @param sentMicros when the application sent it
-     * @param atMicros when the server carried it out
+     * @param atMicros when the server executed it
      */
     record Row(int centre, int number, int server, long sentMicros, long atMicros) {}
 

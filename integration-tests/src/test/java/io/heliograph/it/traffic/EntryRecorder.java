@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Records whom the Consul of a data centre names as the master. */
+/** Records each master that the Consul of a data centre holds. */
 final class EntryRecorder implements AutoCloseable {
 
     static final String KEY = "mysql/master/orders";
@@ -58,7 +58,7 @@ final class EntryRecorder implements AutoCloseable {
         }
     }
 
-    /** Whether nothing was missed. */
+    /** Whether every change was recorded. */
     boolean isCurrent() {
         String master = consul.get(KEY).orElse("");
         List<Change> all = changes();

@@ -20,11 +20,11 @@ import java.util.function.Predicate;
 /** Compares what applications wrote, what each Consul named and what the servers hold, and prints the result. */
 final class Evidence {
 
-    /** After its Consul has changed, a data centre may write to the old master for so long. */
+    /** After its Consul has changed, a data centre may write to the old master this long. */
     private static final long TOLERATED_MICROS = 500_000;
-    /** The record of what a Consul names can be late. */
+    /** Maximum delay with which a change in a Consul is recorded. */
     private static final long LATE_MICROS = 200_000;
-    /** Shorter pauses between two rows are not worth a mention. */
+    /** Shorter gaps between two rows are not reported. */
     private static final long PAUSE_MICROS = 100_000;
 
     private static final int MAX_SHOWN = 10;
@@ -69,9 +69,9 @@ final class Evidence {
     /**
      * Reads everything and prints all figures. Call it once.
      *
-     * @param isFenced whether an isolated node empties its entry
+     * @param isFenced whether an isolated node blanks its keys
      * @param isControl whether wrong rows and masters are expected
-     * @return whether all is as it should be
+     * @return whether all checks passed
      */
     boolean report(boolean isFenced, boolean isControl) throws SQLException {
         changes = entries.stream().map(EntryRecorder::changes).toList();
@@ -98,10 +98,10 @@ final class Evidence {
                 .sum();
         int missing = reportMissing();
         if (!operator.losses().isEmpty()) {
-            System.out.println("rows that only a former master had, and the nodes named: " + operator.losses());
+            System.out.println("errant rows on former masters, as the nodes reported: " + operator.losses());
         }
         List<Row> late = late();
-        // sent in time, but the server hung or was cut off meanwhile; no proxy can call such a row back
+        // sent in time, but the server hung or was cut off meanwhile; no proxy can cancel such a write
         List<Row> wrong =
                 late.stream().filter(row -> !isNamed(row, row.sentMicros())).toList();
         wrong.stream()
@@ -189,7 +189,7 @@ final class Evidence {
                 sorted.get(sorted.size() - 1) / 1e6);
     }
 
-    /** From the first replica that follows the new master until a data centre names it. */
+    /** Time from repointing the first replica until the Consul of a data centre holds the new master. */
     private void reportPublications() {
         List<Long> delays = new ArrayList<>();
         int never = 0;
@@ -204,12 +204,12 @@ final class Evidence {
             for (DataCentre centre : centres) {
                 if (!window.affected().contains(centre)) {
                     Optional<Long> published = publishedAt(centre, promotion);
-                    published.ifPresent(at -> delays.add(Math.max(0, at - promotion.followedMicros())));
+                    published.ifPresent(at -> delays.add(Math.max(0, at - promotion.repointedMicros())));
                     never += published.isPresent() ? 0 : 1;
                 }
             }
         }
-        System.out.println("named by a Consul after the first replica followed: " + summary(delays)
+        System.out.println("in a Consul after the first replica was repointed: " + summary(delays)
                 + (never == 0 ? "" : ", never " + never));
     }
 

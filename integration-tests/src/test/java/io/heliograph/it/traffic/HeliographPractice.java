@@ -2,6 +2,7 @@ package io.heliograph.it.traffic;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.TestCredentials;
@@ -32,11 +33,11 @@ import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Heliograph nodes observe the databases, and HAProxy follows Consul as in the documentation. */
+/** Heliograph nodes monitor the databases, and HAProxy follows Consul as in the documentation. */
 final class HeliographPractice implements Practice {
 
-    /** Without a quorum for so long, a node empties its entry. The promotion script waits longer if it sees nobody. */
-    static final Duration BLANK = Duration.ofSeconds(4);
+    /** After this time without a quorum, a node blanks its keys. The promotion script waits longer than this for an isolated data centre. */
+    static final Duration BLANK_WITHOUT_QUORUM = Duration.ofSeconds(4);
 
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -46,27 +47,27 @@ final class HeliographPractice implements Practice {
     private final Map<Integer, ProcessHost> nodes = new TreeMap<>();
     private final HttpClient http;
     private final boolean hasHook;
-    private final boolean movesMasters;
-    private final boolean mayLose;
+    private final boolean reparents;
+    private final boolean allowsDataLoss;
     private final String token;
     private String lastProblem = "";
 
     /**
-     * @param hasHook whether the promotion script tells a node what it has done
-     * @param hasFence whether an isolated node empties its entry
-     * @param movesMasters whether Heliograph moves masters itself, without the promotion script
-     * @param mayLose whether an automatic failover may lose the last rows
+     * @param hasHook whether the promotion script reports its promotions to a node
+     * @param hasFence whether an isolated node blanks its keys
+     * @param reparents whether Heliograph runs switchovers and failovers itself, without the promotion script
+     * @param allowsDataLoss whether an automatic failover may lose the last rows
      */
     HeliographPractice(
-            List<DataCentre> centres, boolean hasHook, boolean hasFence, boolean movesMasters, boolean mayLose)
+            List<DataCentre> centres, boolean hasHook, boolean hasFence, boolean reparents, boolean allowsDataLoss)
             throws IOException {
-        this.mayLose = mayLose;
+        this.allowsDataLoss = allowsDataLoss;
         this.hasHook = hasHook;
-        this.movesMasters = movesMasters;
+        this.reparents = reparents;
         this.centres = centres;
         Path files = directory.path().resolve("deployment");
         List<String> init = new ArrayList<>(
-                List.of("init", "--cluster", "traffic", "--directory", files.toString(), "--data-dir", "data"));
+                List.of("init", "--group", "traffic", "--directory", files.toString(), "--data-dir", "data"));
         centres.forEach(centre -> init.add(centre + "=" + DataCentre.host(centre.number())));
         CliResult result = Distribution.cli(init);
         if (result.exitCode() != 0) {
@@ -91,7 +92,9 @@ final class HeliographPractice implements Practice {
                     """
                             .formatted(
                                     centre.consul().url(),
-                                    hasFence ? ", blank-without-quorum: " + BLANK.toSeconds() + "s" : ""),
+                                    hasFence
+                                            ? ", blank-without-quorum: " + BLANK_WITHOUT_QUORUM.toSeconds() + "s"
+                                            : ""),
                     StandardOpenOption.APPEND);
             List<String> command = new ArrayList<>(centre.inside());
             command.addAll(List.of(
@@ -113,16 +116,18 @@ final class HeliographPractice implements Practice {
 
     @Override
     public void start(DataCentre master) {
-        String address = master.database().address();
-        String servers = String.join(
-                "\",\"",
-                centres.stream().map(centre -> centre.database().address()).toList());
-        await(() -> send("PUT", "/v1/clusters/orders", "{\"master\":\"" + address + "\"}"));
-        await(() -> send("PUT", "/v1/clusters/orders/watch", "{\"servers\":[\"" + servers + "\"]}"));
-        if (movesMasters) {
-            allowFailover();
+        ObjectNode cluster =
+                JSON.createObjectNode().put("master", master.database().address());
+        for (DataCentre centre : centres) {
+            String address = centre.database().address();
+            cluster.withArray("servers").add(address);
+            cluster.withObject("/dataCentres").put(address, centre.toString());
         }
-        String configuration = Documentation.blocks("docs/connect/haproxy-consul.md", "haproxy")
+        await(() -> send("PUT", "/v1/clusters/orders", cluster.toString()));
+        if (reparents) {
+            enableAutoFailover();
+        }
+        String configuration = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
                 .get(0);
         for (DataCentre centre : centres) {
             centre.startProxy(configuration
@@ -134,35 +139,34 @@ final class HeliographPractice implements Practice {
         }
     }
 
-    boolean movesMasters() {
-        return movesMasters;
+    boolean reparents() {
+        return reparents;
     }
 
-    /** Lets Heliograph replace dead masters; also confirms the last time. */
-    void allowFailover() {
-        String servers = String.join(
-                "\",\"",
-                centres.stream().map(centre -> centre.database().address()).toList());
-        await(() -> send(
-                "PUT",
-                "/v1/clusters/orders/watch",
-                "{\"failover\":true,\"force\":true," + (mayLose ? "\"mayLose\":\"5s\"," : "") + "\"servers\":[\""
-                        + servers + "\"]}"));
+    /** Turns automatic failover on, also after a suspension, and ends the cooldown. */
+    void enableAutoFailover() {
+        ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
+        if (allowsDataLoss) {
+            settings.put("maxDataLoss", "5s");
+        }
+        await(() -> send("PATCH", "/v1/clusters/orders", settings.toString()));
+        await(() -> send("POST", "/v1/clusters/orders/acknowledge", "{}"));
     }
 
     /**
-     * Switches the master, or waits until Heliograph has replaced it.
+     * Runs a switchover if the old master is reachable; otherwise waits for the automatic failover.
      *
      * @return the new master
      */
-    DataCentre move(DataCentre old, boolean isReachable) {
+    DataCentre reparent(DataCentre old, boolean isReachable) {
         if (isReachable) {
-            allowFailover();
+            enableAutoFailover();
             await(() -> centres.stream().anyMatch(centre -> {
-                HttpRequest request = request(centre, "/v1/clusters/orders/switch")
+                HttpRequest request = request(centre, "/v1/clusters/orders/switchover")
                         .timeout(Duration.ofSeconds(15))
                         .header("Content-Type", "application/json")
-                        .POST(BodyPublishers.ofString("{\"force\":true}"))
+                        .POST(BodyPublishers.ofString(
+                                "{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\"]}"))
                         .build();
                 return send(request).has("revision");
             }));
@@ -171,10 +175,10 @@ final class HeliographPractice implements Practice {
         return master().orElseThrow();
     }
 
-    /** When the last master was published. */
+    /** Time of the last master change, in microseconds since the epoch. */
     long published() {
         return centres.stream()
-                .map(centre -> send(request(centre, "/v1/failovers").GET().build())
+                .map(centre -> send(request(centre, "/v1/history").GET().build())
                         .path(0)
                         .path("time")
                         .asText(""))
@@ -186,36 +190,39 @@ final class HeliographPractice implements Practice {
 
     private Optional<DataCentre> master() {
         List<String> named = centres.stream()
-                .map(centre ->
-                        send(request(centre, "/v1/clusters/orders/watch").GET().build()))
-                .filter(watch -> !watch.path("move").path("phase").asText().equals("closing"))
-                .map(watch -> watch.path("master").asText())
+                .map(centre -> send(
+                        request(centre, "/v1/clusters/orders/topology").GET().build()))
+                .filter(topology ->
+                        !topology.path("lastOperation").path("phase").asText().equals("demoting"))
+                .map(topology -> topology.path("master").asText())
                 .toList();
-        // an isolated node names the old one
+        // an isolated node still reports the old master
         return centres.stream()
                 .filter(centre -> Collections.frequency(named, centre.database().address()) * 2 > centres.size())
                 .findFirst();
     }
 
-    /** Waits until Heliograph has ended a move; false if this server must be built anew. */
-    boolean awaitMoved(DataCentre server) {
+    /** Waits until the reparent is done. Returns false if this server has errant transactions and must be rebuilt. */
+    boolean awaitRejoin(DataCentre server) {
         JsonNode[] last = {JSON.createObjectNode()};
         await(() -> centres.stream().anyMatch(centre -> {
-            last[0] = send(request(centre, "/v1/clusters/orders/watch").GET().build())
-                    .path("move");
+            last[0] = send(request(centre, "/v1/clusters/orders/topology").GET().build())
+                    .path("lastOperation");
             return last[0].path("phase").asText().equals("done");
         }));
-        return !last[0].path("differing").toString().contains(server.database().address());
+        return !last[0].path("errantServers")
+                .toString()
+                .contains(server.database().address());
     }
 
-    /** What the nodes say of a former master that has more rows than the new one. */
-    String difference() {
+    /** Waits for the condition errant-transactions, and returns its message. */
+    String errantTransactionsMessage() {
         String[] message = {""};
         await(() -> centres.stream().anyMatch(centre -> {
-            JsonNode watch =
-                    send(request(centre, "/v1/clusters/orders/watch").GET().build());
-            message[0] = watch.path("message").asText();
-            return watch.path("condition").asText().equals("former-master-differs")
+            JsonNode topology =
+                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
+            message[0] = topology.path("message").asText();
+            return topology.path("condition").asText().equals("errant-transactions")
                     && message[0].contains(" transactions ");
         }));
         return message[0];
@@ -259,12 +266,12 @@ final class HeliographPractice implements Practice {
         }
     }
 
-    /** As heliograph-publish does. The nodes find out by themselves if no node responds. */
+    /** Reports the promotion as heliograph-publish does. If the request fails, the nodes detect the promotion. */
     @Override
     public void promoted(DataCentre at, DataCentre master) {
         if (hasHook) {
             String body = "{\"master\":\"" + master.database().address() + "\"}";
-            send(request(at, "/v1/clusters/orders/observe")
+            send(request(at, "/v1/clusters/orders/promotion")
                     .header("Content-Type", "application/json")
                     .POST(BodyPublishers.ofString(body))
                     .build());
@@ -274,14 +281,14 @@ final class HeliographPractice implements Practice {
     @Override
     public boolean isSettled(DataCentre master) {
         return centres.stream().allMatch(centre -> {
-            JsonNode watch =
-                    send(request(centre, "/v1/clusters/orders/watch").GET().build());
-            long eligible = watch.findValuesAsText("known").stream()
+            JsonNode topology =
+                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
+            long eligible = topology.findValuesAsText("known").stream()
                     .filter("true"::equals)
                     .count();
-            return watch.path("master").asText().equals(master.database().address())
-                    && watch.path("condition").asText().equals("none")
-                    && !watch.path("blank").asBoolean()
+            return topology.path("master").asText().equals(master.database().address())
+                    && topology.path("condition").asText().equals("none")
+                    && !topology.path("blank").asBoolean()
                     && eligible == centres.size() - 1;
         });
     }
@@ -305,7 +312,9 @@ final class HeliographPractice implements Practice {
                 .append(node.lastLines())
                 .append('\n'));
         for (DataCentre centre : centres) {
-            text.append(send(request(centre, "/v1/clusters/orders/watch").GET().build()))
+            text.append(send(request(centre, "/v1/clusters/orders/topology")
+                            .GET()
+                            .build()))
                     .append('\n');
             try {
                 text.append(centre.query(

@@ -13,12 +13,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Fails over by a small promotion script, and repairs the old masters afterwards. The script does not know who follows the
- * master: proxies, or Heliograph.
+ * Runs failovers with a small promotion script, and rejoins the old masters afterwards. How proxies learn of the new master is up to the
+ * {@link Practice}.
  */
 final class Operator {
 
-    /** One kind of trouble, with all that follows until the servers are repaired. */
+    /** One kind of failure, including the recovery from it. */
     enum Scenario {
         SWITCHOVER,
         SWITCHOVER_WITHOUT_FENCING,
@@ -34,17 +34,17 @@ final class Operator {
     }
 
     /**
-     * @param followedMicros when the first replica followed it, or Heliograph began to move it; 0 for the first master
+     * @param repointedMicros when the first replica was repointed, or Heliograph began the reparent; 0 for the first master
      */
-    record Promotion(long atMicros, long followedMicros, DataCentre master) {}
+    record Promotion(long atMicros, long repointedMicros, DataCentre master) {}
 
-    /** Until the script notices that the master is dead. */
-    private static final Duration NOTICED = Duration.ofSeconds(1);
+    /** Time until the script detects a dead master. */
+    private static final Duration DETECTION_TIME = Duration.ofSeconds(1);
     /** How long an old master is writable beside the new one. */
-    private static final Duration RETURNED = Duration.ofSeconds(3);
+    private static final Duration SPLIT_BRAIN_TIME = Duration.ofSeconds(3);
 
-    /** Transactions of a server that is started again, to find out whether it accepts writes. */
-    private static final int OF_RESTART = 2;
+    /** Transactions that the test runs on a restarted server to check that it accepts writes. */
+    private static final int RESTART_TRANSACTIONS = 2;
 
     private final List<DataCentre> centres;
     private final Links links;
@@ -54,10 +54,10 @@ final class Operator {
     private final List<Promotion> promotions = new ArrayList<>();
     private final List<Long> losses = new ArrayList<>();
     /** Rows that only former masters have. */
-    private final Set<Long> forgotten = new HashSet<>();
+    private final Set<Long> errantRows = new HashSet<>();
 
     private DataCentre master;
-    /** What the old master must replicate after. */
+    /** GTID position from which the old master replicates when it rejoins. */
     private String position = "";
 
     /**
@@ -74,7 +74,7 @@ final class Operator {
         promotions.add(new Promotion(Application.now(), 0, master));
         for (DataCentre centre : centres) {
             if (centre != master) {
-                follow(centre, "");
+                repoint(centre, "");
             }
         }
         setSemiSync(master, true);
@@ -109,40 +109,40 @@ final class Operator {
             }
             case SWITCHOVER_WITHOUT_FENCING -> {
                 promote(true, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
             case MASTER_KILLED -> {
                 old.database().stop();
-                sleep(NOTICED);
+                sleep(DETECTION_TIME);
                 promote(false, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 old.database().restart();
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
             case MASTER_HANGS -> {
                 old.database().pause();
-                sleep(NOTICED);
+                sleep(DETECTION_TIME);
                 promote(false, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 old.database().resume();
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
             case DATABASES_CUT -> {
                 links.cut(Part.DATABASES, old);
-                sleep(NOTICED);
-                if (movesMasters()) {
-                    // the nodes reach the master: it stays, and writes wait for an acknowledgement
-                    sleep(RETURNED);
+                sleep(DETECTION_TIME);
+                if (reparents()) {
+                    // the nodes reach the master: it stays, and commits wait for a semi-sync ACK
+                    sleep(SPLIT_BRAIN_TIME);
                     links.heal();
                     return List.of(old);
                 }
                 promote(false, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 links.heal();
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
                 return List.of(old);
             }
@@ -150,7 +150,7 @@ final class Operator {
                 links.cut(Part.NODES, other);
                 promote(true, true);
                 rejoin(old);
-                sleep(HeliographPractice.BLANK.plus(RETURNED));
+                sleep(HeliographPractice.BLANK_WITHOUT_QUORUM.plus(SPLIT_BRAIN_TIME));
                 links.heal();
                 return List.of(other);
             }
@@ -158,24 +158,24 @@ final class Operator {
                 links.cut(Part.DATABASES, old);
                 links.cut(Part.NODES, old);
                 // longer than an isolated node keeps its entry
-                sleep(HeliographPractice.BLANK.plus(RETURNED));
+                sleep(HeliographPractice.BLANK_WITHOUT_QUORUM.plus(SPLIT_BRAIN_TIME));
                 promote(false, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 links.heal();
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
                 return List.of(old);
             }
             case PROMOTED_ON_THE_WRONG_SIDE -> {
                 links.cut(Part.DATABASES, other);
-                sleep(NOTICED);
+                sleep(DETECTION_TIME);
                 String known = other.query("select @@gtid_slave_pos as position", "position");
                 other.run("stop slave", "reset slave all", "set global read_only = 0");
                 practice.promoted(other, other);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 links.heal();
-                sleep(RETURNED);
-                follow(other, known);
+                sleep(SPLIT_BRAIN_TIME);
+                repoint(other, known);
                 practice.promoted(master, master);
                 return List.of(other);
             }
@@ -183,7 +183,7 @@ final class Operator {
                 practice.kill(other);
                 promote(true, true);
                 rejoin(old);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 practice.restart(other);
                 return List.of(other);
             }
@@ -191,7 +191,7 @@ final class Operator {
                 other.consul().stop();
                 promote(true, true);
                 rejoin(old);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 other.consul().restart();
                 return List.of(other);
             }
@@ -201,18 +201,18 @@ final class Operator {
                         centre.proxy().reload();
                     }
                 });
-                sleep(NOTICED);
+                sleep(DETECTION_TIME);
                 // connections through the old processes could stay on the old master
                 promote(true, false);
-                sleep(RETURNED);
+                sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
         }
         return List.of();
     }
 
-    private boolean movesMasters() {
-        return practice instanceof HeliographPractice heliograph && heliograph.movesMasters();
+    private boolean reparents() {
+        return practice instanceof HeliographPractice heliograph && heliograph.reparents();
     }
 
     private List<DataCentre> others() {
@@ -222,10 +222,10 @@ final class Operator {
     /** The promotion script. */
     private void promote(boolean isReachable, boolean isFenced) throws SQLException {
         DataCentre old = master;
-        if (practice instanceof HeliographPractice heliograph && heliograph.movesMasters()) {
+        if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
             long begun = Application.now();
-            master = heliograph.move(old, isReachable);
-            // the nodes may have replaced a dead one before
+            master = heliograph.reparent(old, isReachable);
+            // the automatic failover may have happened already
             long promoted = isReachable ? begun : Math.min(begun, heliograph.published());
             promotions.add(new Promotion(promoted, promoted, master));
             return;
@@ -256,7 +256,7 @@ final class Operator {
         master = next;
         for (DataCentre replica : others()) {
             if (replica != old) {
-                follow(replica, "");
+                repoint(replica, "");
             }
         }
         promotions.add(new Promotion(promoted, Application.now(), next));
@@ -271,33 +271,33 @@ final class Operator {
 
     /** Makes the old master a replica. */
     private void rejoin(DataCentre old) throws SQLException {
-        if (practice instanceof HeliographPractice heliograph && heliograph.movesMasters()) {
-            if (heliograph.awaitMoved(old)) {
-                heliograph.allowFailover();
+        if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
+            if (heliograph.awaitRejoin(old)) {
+                heliograph.enableAutoFailover();
                 return;
             }
-            checkLoss(old, heliograph.difference());
-            // nobody else has its last rows: built anew
+            checkLoss(old, heliograph.errantTransactionsMessage());
+            // it has errant transactions: rebuild it
             old.run("stop slave", "reset slave all", "reset master");
             position = master.query("select @@gtid_slave_pos as position", "position");
         }
-        follow(old, position);
-        if (practice instanceof HeliographPractice heliograph && heliograph.movesMasters()) {
-            heliograph.allowFailover();
+        repoint(old, position);
+        if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
+            heliograph.enableAutoFailover();
         }
     }
 
-    /** The nodes must name each transaction that only a former master has. */
+    /** The nodes must count every errant transaction of a former master. */
     private void checkLoss(DataCentre old, String message) throws SQLException {
         Set<Long> kept = new HashSet<>();
         master.rows().forEach(row -> kept.add(key(row)));
         long lost = old.rows().stream()
-                .filter(row -> !kept.contains(key(row)) && forgotten.add(key(row)))
+                .filter(row -> !kept.contains(key(row)) && errantRows.add(key(row)))
                 .count();
-        Matcher told = Pattern.compile("has (\\d+) transactions").matcher(message);
-        long known = told.find() ? Long.parseLong(told.group(1)) : 0;
+        Matcher reported = Pattern.compile("has (\\d+) transactions").matcher(message);
+        long known = reported.find() ? Long.parseLong(reported.group(1)) : 0;
         losses.add(lost);
-        if (known < lost || known > lost + OF_RESTART) {
+        if (known < lost || known > lost + RESTART_TRANSACTIONS) {
             throw new IllegalStateException(
                     old + " has " + lost + " rows that " + master + " lacks, but the nodes say: " + message);
         }
@@ -317,8 +317,8 @@ final class Operator {
      *
      * @param from GTID after which it replicates; empty for the last one that it has
      */
-    private void follow(DataCentre replica, String from) throws SQLException {
-        // otherwise it would wait for rows that no replica confirms
+    private void repoint(DataCentre replica, String from) throws SQLException {
+        // otherwise its commits would wait for a semi-sync ACK that no replica sends
         setSemiSync(replica, false);
         replica.run("set global read_only = 1", "stop slave");
         if (!from.isEmpty()) {

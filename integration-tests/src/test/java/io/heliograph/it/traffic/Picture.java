@@ -15,11 +15,11 @@ final class Picture {
     private static final int LEFT = 50;
     private static final int LANE = 44;
     private static final int TOP = 60;
-    /** Of servers 1 to 3; people with any colour vision can distinguish them. */
+    /** Colours of servers 1 to 3; people with any colour vision can distinguish them. */
     private static final List<String> COLOURS = List.of("#0072b2", "#e69f00", "#009e73");
 
     /**
-     * Something that happened, with a line through all lanes.
+     * An event, drawn as a line through all lanes.
      *
      * @param micros since the start of the picture
      */

@@ -1,6 +1,6 @@
 package io.heliograph.it.traffic;
 
-/** How proxies find out which server is the master. */
+/** How proxies discover the master. */
 interface Practice extends AutoCloseable {
 
     /** Publishes the first master, and starts the proxies. */
@@ -13,13 +13,13 @@ interface Practice extends AutoCloseable {
      */
     void promoted(DataCentre at, DataCentre master);
 
-    /** Whether nothing is left to do after a change of the master. */
+    /** Whether the last master change has fully propagated. */
     boolean isSettled(DataCentre master);
 
     /** Kills what publishes masters in this data centre. */
     void kill(DataCentre centre);
 
-    /** Ends {@link #kill}. */
+    /** Restarts what {@link #kill} killed. */
     void restart(DataCentre centre);
 
     @Override

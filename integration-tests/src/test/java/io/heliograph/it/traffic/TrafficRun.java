@@ -33,16 +33,16 @@ public final class TrafficRun {
             options.put(arguments[i], arguments[i + 1]);
         }
         boolean isSemiSync = options.get("--semi-sync").equals("yes");
-        boolean isMoving = options.get("--practice").equals("moves");
+        boolean isReparenting = options.get("--practice").equals("reparent");
         List<String> database = isSemiSync
                 ? List.of(
                         "--rpl-semi-sync-slave-enabled=ON",
-                        // otherwise, a replica of a dead master needs five seconds to leave it
+                        // otherwise, a replica of a dead master needs five seconds to disconnect from it
                         "--rpl-semi-sync-slave-kill-conn-timeout=1",
                         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
-                        "--rpl-semi-sync-master-timeout=" + (isMoving ? 86_400_000 : 60_000),
+                        "--rpl-semi-sync-master-timeout=" + (isReparenting ? 86_400_000 : 60_000),
                         "--slave-net-timeout=4")
-                : isMoving
+                : isReparenting
                         ? List.of("--slave-net-timeout=4", "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1")
                         : List.of();
         List<AutoCloseable> parts = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class TrafficRun {
                             centres,
                             options.get("--practice").equals("hook"),
                             options.get("--fence").equals("yes"),
-                            isMoving,
+                            isReparenting,
                             !isSemiSync);
             parts.add(practice);
             status = run(options, centres, entries, links, practice) ? 0 : 1;
@@ -103,7 +103,7 @@ public final class TrafficRun {
                     break;
                 }
                 if (!options.get("--semi-sync").equals("yes")) {
-                    // after a cut, they get the missed rows late, and a failover would lose more than allowed
+                    // replicas lag after a partition, and a failover would then exceed the maximum data loss
                     awaitReplicas(centres, operator);
                 }
                 long started = Application.now();

@@ -3,7 +3,7 @@ package io.heliograph.it.watch;
 import io.heliograph.it.servers.ConsulServer.Stored;
 import java.util.Map;
 
-/** Reads one database cluster's keys from a store, again and again. Used by one thread. */
+/** Reads one database cluster's keys from a store, repeatedly. Used by one thread. */
 @FunctionalInterface
 public interface KeyReader extends AutoCloseable {
 

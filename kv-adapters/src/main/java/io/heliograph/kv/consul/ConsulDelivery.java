@@ -75,9 +75,7 @@ final class ConsulDelivery {
         return results;
     }
 
-    /**
-     * Sends what the cache allows. Conflicts and rejections get no result here, so that these write sets are compared.
-     */
+    /** Sends write sets with cached heads. Conflicts and rejections get no result, so they are compared next. */
     private void sendCached(List<WriteSet> batch) {
         List<PendingWrite> cached = batch.stream()
                 .filter(services::isDecided)
@@ -112,7 +110,7 @@ final class ConsulDelivery {
         return result.type() == StoreResult.Type.CONFLICT || result.type() == StoreResult.Type.REJECTED;
     }
 
-    /** Sends one write set. After a conflict, or if its service may be the reason for a rejection, it is compared and sent again. */
+    /** Sends one write set; compares and resends it after a conflict, or a rejection that its service may cause. */
     private void sendAlone(PendingWrite first) {
         List<PendingWrite> pending = List.of(first);
         for (int attempt = 1; !pending.isEmpty(); attempt++) {

@@ -74,8 +74,8 @@ final class ConsulHttp implements AutoCloseable {
     private final OkHttpClient client;
     private final KeyValueClient.Api reads;
     private final Writes writes;
-    /** For queries that wait for a change. */
-    private final OkHttpClient patient;
+    /** Client with a long timeout, for blocking queries. */
+    private final OkHttpClient blockingQueries;
 
     private final Duration timeout;
     private volatile boolean closed;
@@ -110,7 +110,7 @@ final class ConsulHttp implements AutoCloseable {
                         BoundedResponseBody.bound(chain.proceed(prepare(chain, settings)), maxBytes, chain.call()))
                 .build();
         reads = api(client, KeyValueClient.Api.class);
-        patient = client.newBuilder()
+        blockingQueries = client.newBuilder()
                 .callTimeout(Duration.ZERO)
                 .readTimeout(Duration.ZERO)
                 .build();
@@ -142,7 +142,7 @@ final class ConsulHttp implements AutoCloseable {
     /**
      * Reads {@code key} or, if {@code recurse} is true, all keys that start with it.
      *
-     * <p>OkHttp may retry on a new connection if the kept one is dead; the call's timeout covers both attempts.
+     * <p>OkHttp may retry on a new connection if the pooled one is dead; the call's timeout covers both attempts.
      */
     List<Value> read(String key, boolean recurse) throws ReadFailure {
         Map<String, Object> query =
@@ -226,7 +226,7 @@ final class ConsulHttp implements AutoCloseable {
      * Reads from the catalog.
      *
      * @param path below {@code /v1/catalog/}
-     * @throws ReadFailure a rejection, too, if the agent or a proxy in between does not allow this request
+     * @throws ReadFailure also if the agent or a proxy in between does not allow this request
      */
     JsonNode catalog(String path) throws ReadFailure {
         HttpUrl url = base.newBuilder().addPathSegments("catalog/" + path).build();
@@ -248,9 +248,9 @@ final class ConsulHttp implements AutoCloseable {
     }
 
     /**
-     * Sends a transaction that is known to fail, to find out why.
+     * Sends a transaction that is certain to fail, to obtain the errors of its operations.
      *
-     * @return errors by position of the operation; empty if something else than Consul responded
+     * @return errors by position of the operation; empty if the response is not from Consul
      */
     Map<Integer, String> tryTransaction(String json) throws ReadFailure {
         try {
@@ -367,7 +367,7 @@ final class ConsulHttp implements AutoCloseable {
         }
     }
 
-    /** Result of {@link #awaitChange}, on a thread of OkHttp. */
+    /** Receives the result of {@link #awaitChange}, on an OkHttp thread. */
     interface KeyIndexes {
 
         void received(long index);
@@ -376,11 +376,11 @@ final class ConsulHttp implements AutoCloseable {
     }
 
     /**
-     * Waits until the keys below a path change.
+     * Starts a blocking query for the keys below a path.
      *
      * @param path without a trailing slash; empty for all keys
-     * @param index responds at once if the path has another index
-     * @param wait when to respond without a change; Consul adds up to a sixteenth
+     * @param index last known index; Consul responds immediately if the path's index differs
+     * @param wait maximum blocking time; Consul adds up to a sixteenth as jitter
      */
     void awaitChange(String path, long index, Duration wait, KeyIndexes result) {
         HttpUrl url = base.newBuilder()
@@ -390,7 +390,8 @@ final class ConsulHttp implements AutoCloseable {
                 .addQueryParameter("index", Long.toString(index))
                 .addQueryParameter("wait", wait.toSeconds() + "s")
                 .build();
-        okhttp3.Call call = patient.newCall(new Request.Builder().url(url).build());
+        okhttp3.Call call =
+                blockingQueries.newCall(new Request.Builder().url(url).build());
         call.timeout().timeout(wait.plus(wait.dividedBy(8)).plus(timeout).toMillis(), TimeUnit.MILLISECONDS);
         call.enqueue(new Callback() {
             @Override

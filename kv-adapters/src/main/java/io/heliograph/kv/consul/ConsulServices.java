@@ -21,12 +21,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes masters as Consul services, in the transactions that write their keys. All services belong to one node of the
- * catalog, {@value #NODE}, and each has a fixed ID, so that there is never more than one address.
+ * Publishes masters as Consul services, in the transactions that write their keys. All services belong to one node of
+ * the catalog, {@value #NODE}, and each has a fixed ID, so that there is never more than one address.
  *
- * <p>Keys matter more than services: if a service cannot be published, its keys are written without it. Before the first
- * write, it is decided for each service whether it may be published. After ten seconds, and at each drift check, it is decided
- * anew for those that may not.
+ * <p>Keys matter more than services: if a service cannot be published, its keys are written without it. Before the
+ * first write, each service is checked for name conflicts and ACL permissions. A refused service is checked again after
+ * ten seconds and at each drift check.
  *
  * <p>Threads: any.
  */
@@ -69,7 +69,7 @@ final class ConsulServices {
     }
 
     /**
-     * Decides about all services without a valid decision.
+     * Checks every service whose decision is missing or expired.
      *
      * @throws ReadFailure when the agent does not respond
      */
@@ -86,7 +86,7 @@ final class ConsulServices {
         try {
             decideAll(open);
         } catch (ReadFailure e) {
-            // the keys are written all the same; if Consul is down, reading them shows it
+            // the keys are written regardless; if Consul is down, the read of the keys detects that
             open.forEach(name -> put(name, "no response from Consul's catalog: " + e.getMessage()));
         }
     }
@@ -108,8 +108,8 @@ final class ConsulServices {
     /**
      * The services in the catalog.
      *
-     * @param isTaken whether somebody else has a node with the name of ours
-     * @param others services of other nodes only
+     * @param isTaken whether another application has registered a node named {@value #NODE}
+     * @param others services that exist only on other catalog nodes
      */
     private record Catalog(boolean isTaken, Set<String> ours, Set<String> others, long nanos) {}
 
@@ -117,7 +117,7 @@ final class ConsulServices {
     private Catalog catalog() throws ReadFailure {
         Catalog known = catalog;
         if (known == null || System.nanoTime() - known.nanos >= REFUSED_NANOS) {
-            // in this order: another node of the group may publish a service meanwhile
+            // read in this order: another member of the group may register a service meanwhile
             Set<String> services = new HashSet<>();
             http.catalog("services").fieldNames().forEachRemaining(services::add);
             JsonNode node = http.catalog("node/" + NODE);
@@ -133,15 +133,16 @@ final class ConsulServices {
     private void decideAll(Set<String> open) throws ReadFailure {
         Catalog now = catalog();
         if (now.isTaken) {
-            open.forEach(name -> put(name, "the catalog has a node '" + NODE + "' of somebody else"));
+            open.forEach(
+                    name -> put(name, "the catalog has a node '" + NODE + "' that another application registered"));
             return;
         }
         List<String> free = new ArrayList<>();
         for (String name : open) {
             if (now.ours.contains(name) && !rejected.contains(name)) {
-                put(name, ""); // this token, or that of another node, has published it
+                put(name, ""); // already registered, with this token or another member's
             } else if (now.others.contains(name)) {
-                put(name, "somebody else has a service '" + name + "'");
+                put(name, "another application has registered a service '" + name + "'");
             } else {
                 free.add(name);
             }
@@ -156,7 +157,7 @@ final class ConsulServices {
         return node.path("Node").path("Meta").path(MARK_KEY).asText().equals(MARK_VALUE);
     }
 
-    /** Sends a transaction that would register the services, but for its last operation, which always fails. */
+    /** Tests the ACL with a dry run: a transaction that registers the services, but whose last operation fails. */
     private void checkPermission(List<String> names) throws ReadFailure {
         List<String> operations = new ArrayList<>(List.of(nodeOperation()));
         names.forEach(name -> operations.add(set(new MasterService(name, "", "127.0.0.1", 1), Revision.NONE)));
@@ -171,7 +172,7 @@ final class ConsulServices {
         }
     }
 
-    /** Whether it is known if the write set's service may be published; also if it has none. */
+    /** Whether the write set's service has a valid decision; true if the write set has no service. */
     boolean isDecided(WriteSet set) {
         return set.service().isEmpty() || isDecided(set.service().get().name());
     }
@@ -192,7 +193,7 @@ final class ConsulServices {
                 .isPresent();
     }
 
-    /** The operation that publishes or removes the write set's service; empty if it has none, or may not. */
+    /** The operation that publishes or removes the write set's service; empty if it has none or it was refused. */
     Optional<String> operation(WriteSet set) {
         return set.service()
                 .filter(service -> isAllowed(service.name()))
@@ -250,7 +251,7 @@ final class ConsulServices {
         String name = "service " + service.name();
         long revision = registered.path("Meta").path("revision").asLong();
         if (revision > set.revision().value()) {
-            return Optional.empty(); // another node has written it since
+            return Optional.empty(); // another member has written a newer revision since
         }
         if (service.isRemoved()) {
             return registered.isMissingNode() ? Optional.empty() : Optional.of(name + " exists, but should not");

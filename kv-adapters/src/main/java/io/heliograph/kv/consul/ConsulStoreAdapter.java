@@ -48,7 +48,7 @@ import java.util.function.Consumer;
  */
 public final class ConsulStoreAdapter implements StoreAdapter {
 
-    /** A batch may start requests for this many timeouts. */
+    /** A batch starts no request after this multiple of the timeout. */
     private static final int BATCH_TIMEOUTS = 3;
 
     private final ConsulSettings settings;
@@ -80,7 +80,7 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     }
 
     /**
-     * Asks the agent for the datacenters that it knows, including its own.
+     * Lists the datacenters known to the agent, including its own.
      *
      * @return their names, sorted
      * @throws StoreException when the agent does not respond

@@ -13,32 +13,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Notices changes below a path with a blocking query: Consul responds when the path's index is no longer the one that the
- * query names. The index of a transaction of this adapter does not count.
+ * Detects changes below a path with a Consul blocking query, which returns when the path's index differs from the one
+ * in the query. Changes made by this adapter's own transactions are ignored.
  *
- * <p>The response to that transaction may arrive after the one to the query. So each new index is looked at only when the next,
- * short query has ended.
+ * <p>The query can return before the transaction that caused the change does. A new index is therefore evaluated only
+ * after the next, short query has returned.
  *
- * <p>After a failure, a path is watched again from the next {@link #watch}.
+ * <p>After a failure, the query is retried in {@value #RETRY_SECONDS} seconds.
  *
  * <p>Threads: any.
  */
 final class ConsulWatch {
 
-    private static final Duration QUIET_WAIT = Duration.ofMinutes(1);
+    private static final Duration IDLE_WAIT = Duration.ofMinutes(1);
     private static final Duration SHORT_WAIT = Duration.ofSeconds(1);
-    private static final Duration FIRST_RESPONSE = Duration.ofSeconds(2);
-    private static final int MAX_OWN = 1_000;
+    private static final Duration FIRST_RESPONSE_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_OWN_INDEXES = 1_000;
     private static final int RETRY_SECONDS = 10;
 
     private final ConsulHttp http;
     /** Raft indexes of the adapter's latest transactions. */
-    private final Set<Long> own = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
+    private final Set<Long> ownIndexes = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Boolean> eldest) {
-            return size() > MAX_OWN;
+            return size() > MAX_OWN_INDEXES;
         }
     }));
 
@@ -49,9 +49,9 @@ final class ConsulWatch {
         this.http = http;
     }
 
-    /** The adapter changed keys in a transaction with this index. */
+    /** Records the Raft index of a transaction that this adapter committed. */
     void wrote(long index) {
-        own.add(index);
+        ownIndexes.add(index);
     }
 
     /**
@@ -62,9 +62,9 @@ final class ConsulWatch {
         wanted = Set.copyOf(paths);
         CompletableFuture.allOf(wanted.stream()
                         .filter(watched::add)
-                        .map(path -> ask(path, 0, 0, changed))
+                        .map(path -> poll(path, 0, 0, changed))
                         .toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, FIRST_RESPONSE.toMillis(), TimeUnit.MILLISECONDS)
+                .completeOnTimeout(null, FIRST_RESPONSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
     }
 
@@ -77,47 +77,47 @@ final class ConsulWatch {
      * Sends the next query.
      *
      * @param index the path's last known index, 0 for none
-     * @param open an index that was not looked at yet, 0 for none
+     * @param unevaluated an index that has not been evaluated yet, 0 for none
      * @return whether Consul responded to this query
      */
-    private CompletableFuture<Boolean> ask(String path, long index, long open, Consumer<String> changed) {
+    private CompletableFuture<Boolean> poll(String path, long index, long unevaluated, Consumer<String> changed) {
         if (!wanted.contains(path)) {
             watched.remove(path);
             return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Boolean> responded = new CompletableFuture<>();
         long sentNanos = System.nanoTime();
-        Duration wait = open == 0 ? QUIET_WAIT : SHORT_WAIT;
+        Duration wait = unevaluated == 0 ? IDLE_WAIT : SHORT_WAIT;
         http.awaitChange(path, index, wait, new KeyIndexes() {
             @Override
             public void received(long next) {
                 responded.complete(true);
                 // after a restore, Consul first repeats the old index early, then responds with a lower one, which can
-                // be ours
+                // be one of this adapter's
                 boolean isRestored =
                         next < index || (index != 0 && next == index && System.nanoTime() - sentNanos < wait.toNanos());
-                if (isRestored || (open != 0 && !own.contains(open))) {
+                if (isRestored || (unevaluated != 0 && !ownIndexes.contains(unevaluated))) {
                     changed.accept(path);
                 }
-                // after a restore, Consul's indexes start again
+                // after a snapshot restore, Consul's index can go backwards
                 long known = next < index ? 0 : Math.max(next, 1);
                 long unseen = index != 0 && next != index ? next : 0;
-                // another application may write below the same path all the time
+                // rate limit: another application may write below the same path continuously
                 long pause = SHORT_WAIT.toNanos() - (System.nanoTime() - sentNanos);
                 if (index == 0 || pause <= 0) {
-                    ask(path, known, unseen, changed);
+                    poll(path, known, unseen, changed);
                 } else {
                     CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS)
-                            .execute(() -> ask(path, known, unseen, changed));
+                            .execute(() -> poll(path, known, unseen, changed));
                 }
             }
 
             @Override
             public void failed() {
                 responded.complete(false);
-                changed.accept(path); // a check finds out whether Consul is down
+                changed.accept(path); // triggers a drift check, which detects an outage
                 CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
-                        .execute(() -> ask(path, index, 0, changed));
+                        .execute(() -> poll(path, index, 0, changed));
             }
         });
         return responded;

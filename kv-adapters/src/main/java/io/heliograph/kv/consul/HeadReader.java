@@ -15,10 +15,7 @@ import java.util.Map;
  */
 final class HeadReader {
 
-    /**
-     * Consul returns no values if a key of the transaction is missing: this often, the remaining keys are requested
-     * again.
-     */
+    /** Consul returns no values if any key of a transaction is missing; this limits the retries with the rest. */
     private static final int MAX_ROUNDS = 3;
 
     private final ConsulHttp http;

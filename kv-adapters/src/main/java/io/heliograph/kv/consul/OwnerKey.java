@@ -72,7 +72,7 @@ final class OwnerKey {
         }
     }
 
-    /** Updates the key by itself, if necessary. Call it only after an empty {@link #rejection}. */
+    /** Updates the key in a separate request, if necessary. Call it only after an empty {@link #rejection}. */
     StoreResult claim() {
         if (!mustUpdate) {
             return new StoreResult.AlreadyCurrent();

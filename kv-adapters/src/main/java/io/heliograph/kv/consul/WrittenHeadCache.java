@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 final class WrittenHeadCache {
 
-    /** About 2 MB. */
+    /** Limits the cache to about 2 MB. */
     private static final int MAX_HEADS = 20_000;
 
     private record Written(long modifyIndex, Revision revision) {}

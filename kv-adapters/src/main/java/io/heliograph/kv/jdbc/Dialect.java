@@ -42,15 +42,16 @@ enum Dialect {
         }
 
         /**
-         * Without strict mode, the server silently truncates values. The last setting is a comment for MySQL, which
-         * ends an abandoned transaction only when it closes the connection.
+         * Without strict mode, the server silently truncates values. The last setting is in a MariaDB-only executable
+         * comment; MySQL ends an abandoned transaction only when it closes the connection.
          */
         @Override
         Optional<String> sessionStatement(Duration timeout) {
             return Optional.of("set session sql_mode = concat(@@sql_mode, ',STRICT_ALL_TABLES'),"
                     + " innodb_lock_wait_timeout = " + wholeSeconds(timeout)
-                    + ", wait_timeout = " + ABANDONED.multipliedBy(12).toSeconds()
-                    + " /*M!100300 , idle_transaction_timeout = " + ABANDONED.toSeconds() + " */");
+                    + ", wait_timeout = "
+                    + IDLE_TRANSACTION_TIMEOUT.multipliedBy(12).toSeconds()
+                    + " /*M!100300 , idle_transaction_timeout = " + IDLE_TRANSACTION_TIMEOUT.toSeconds() + " */");
         }
 
         @Override
@@ -72,7 +73,7 @@ enum Dialect {
          * set.
          */
         @Override
-        Optional<String> flaws(String table) {
+        Optional<String> defectsQuery(String table) {
             int dot = table.indexOf('.');
             String where = "t.table_schema = " + (dot < 0 ? "database()" : "'" + table.substring(0, dot) + "'")
                     + " and t.table_name = '" + table.substring(dot + 1) + "'";
@@ -102,7 +103,7 @@ enum Dialect {
         @Override
         Optional<String> sessionStatement(Duration timeout) {
             return Optional.of("set statement_timeout = " + timeout.toMillis()
-                    + "; set idle_in_transaction_session_timeout = " + ABANDONED.toMillis());
+                    + "; set idle_in_transaction_session_timeout = " + IDLE_TRANSACTION_TIMEOUT.toMillis());
         }
 
         @Override
@@ -120,10 +121,10 @@ enum Dialect {
     };
 
     /**
-     * Time without a statement after which the server ends a transaction. Otherwise a client that disappeared, because
-     * of a power failure or a firewall that dropped the connection, would keep its locks for hours.
+     * Idle time after which the server rolls back an open transaction. Otherwise a client that disappeared, because of
+     * a power failure or a firewall that dropped the connection, would keep its locks for hours.
      */
-    private static final Duration ABANDONED = Duration.ofSeconds(10);
+    private static final Duration IDLE_TRANSACTION_TIMEOUT = Duration.ofSeconds(10);
 
     /** Room for the longest key, 512 bytes, and the prefix of a tombstone. */
     private static final String KEY = "store_key varchar(600) character set utf8mb4 collate utf8mb4_bin not null";
@@ -172,7 +173,7 @@ enum Dialect {
     abstract String upgradeTable(String table);
 
     /** Query for the reasons, one per row, why a table cannot be used although it has all columns. */
-    Optional<String> flaws(String table) {
+    Optional<String> defectsQuery(String table) {
         return Optional.empty();
     }
 

@@ -38,7 +38,7 @@ import java.util.Optional;
  */
 public final class JdbcStoreAdapter implements StoreAdapter {
 
-    /** A batch may start transactions for this many timeouts. */
+    /** A batch starts no transaction after this multiple of the timeout. */
     private static final int BATCH_TIMEOUTS = 3;
 
     private final JdbcSettings settings;
@@ -74,7 +74,8 @@ public final class JdbcStoreAdapter implements StoreAdapter {
             Connection connection = pools.writer();
             List<StoreResult> results = write(new BorrowedConnection(connection), batch, condition);
             if (results.stream().anyMatch(StoreResult::isOutage)) {
-                // it may stay read-only, or connected to a former primary, after the database is writable again
+                // the connection may stay read-only, or connected to a former master, after the database is writable
+                // again
                 pools.discard(connection);
             }
             return results;
@@ -183,7 +184,7 @@ public final class JdbcStoreAdapter implements StoreAdapter {
         return describe(failure);
     }
 
-    /** SQLite has many names for a full disk. */
+    /** Describes the failure in one line. SQLite reports a full disk with several different errors. */
     private String describe(SQLException failure) {
         return settings.isDiskFull() ? "the disk is full" : settings.redact(SqlFailure.describe(failure));
     }

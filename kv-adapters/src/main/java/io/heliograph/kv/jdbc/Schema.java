@@ -45,16 +45,16 @@ final class Schema {
                 }
             }
         }
-        Optional<String> flaw = flaw(connection);
-        if (flaw.isPresent()) {
-            throw new SQLException("table " + table + " cannot be used: " + flaw.get(), UNUSABLE_TABLE);
+        Optional<String> defect = defect(connection);
+        if (defect.isPresent()) {
+            throw new SQLException("table " + table + " cannot be used: " + defect.get(), UNUSABLE_TABLE);
         }
         checked = true;
     }
 
     /** Why the table cannot be used although it has all columns; empty if it can. */
-    private Optional<String> flaw(Connection connection) throws SQLException {
-        Optional<String> query = dialect.flaws(table);
+    private Optional<String> defect(Connection connection) throws SQLException {
+        Optional<String> query = dialect.defectsQuery(table);
         if (query.isEmpty()) {
             return query;
         }

@@ -10,7 +10,7 @@ import java.sql.SQLTransientConnectionException;
 import java.util.Objects;
 import java.util.Set;
 
-/** Classifies the exceptions of JDBC drivers by SQL state. SQLite has no states, only result codes. */
+/** Classifies the exceptions of JDBC drivers by SQLSTATE. SQLite has no SQLSTATEs, only result codes. */
 final class SqlFailure {
 
     enum Kind {
@@ -25,10 +25,13 @@ final class SqlFailure {
     /** Missing table or column: {@link Schema} creates it at the next attempt. */
     private static final Set<String> MISSING = Set.of("42S02", "42P01", "42S22", "42703");
 
-    /** Classes of states: invalid data, constraint, login, permission, exception in a trigger. */
+    /**
+     * SQLSTATE classes: data exception, integrity constraint violation, invalid authorization, syntax error or access
+     * rule violation, check option violation, and exceptions raised by triggers.
+     */
     private static final Set<String> REJECTING = Set.of("22", "23", "28", "42", "44", "45", "P0");
 
-    /** Class of states: rollback, for example after a deadlock. */
+    /** SQLSTATE class for a transaction rollback, for example after a deadlock. */
     private static final Set<String> CONFLICTING = Set.of("40");
 
     private static final String POSTGRESQL_DUPLICATE_KEY = "23505";

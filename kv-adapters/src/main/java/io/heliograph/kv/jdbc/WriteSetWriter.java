@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * Writes several write sets within the current transaction of a connection. The caller commits.
  *
  * <p>Locks: updating an existing head locks its row. Transactions that insert or delete heads lock the owner's row
- * instead, because a missing row cannot be locked. The first statement is always an update: SQLite waits for its lock
- * only then.
+ * instead, because a missing row cannot be locked. The first statement is always an update: only then does SQLite wait
+ * for the write lock.
  */
 final class WriteSetWriter {
 

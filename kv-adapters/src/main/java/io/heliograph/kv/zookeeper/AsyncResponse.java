@@ -74,7 +74,7 @@ final class AsyncResponse<T> {
         return response;
     }
 
-    /** Asks for events at and below the path. */
+    /** Adds a persistent recursive watch on the path. */
     static AsyncResponse<Void> watch(ZooKeeper client, String path) {
         AsyncResponse<Void> response = new AsyncResponse<>();
         client.addWatch(path, AddWatchMode.PERSISTENT_RECURSIVE, (rc, p, context) -> response.complete(rc, null), null);
@@ -114,7 +114,7 @@ final class AsyncResponse<T> {
         return result(deadline).code();
     }
 
-    /** Waits for the response; null after most errors. */
+    /** Waits for the response; returns null after most errors. */
     @Nullable
     T value(Deadline deadline) {
         return result(deadline).value();

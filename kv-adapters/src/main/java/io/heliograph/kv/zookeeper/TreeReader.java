@@ -50,7 +50,7 @@ final class TreeReader {
         this.end = Deadline.in(stepLimit.multipliedBy(MAX_STEP_LIMITS));
     }
 
-    /** Starts the time for the next step, unless the whole read has taken too long. */
+    /** Starts the timeout of the next step; fails if the whole read has exceeded its limit. */
     private void nextStep() throws EnsembleUnavailableException {
         if (end.hasPassed()) {
             throw new EnsembleUnavailableException("timed out");

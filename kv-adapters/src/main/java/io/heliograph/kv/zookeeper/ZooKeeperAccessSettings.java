@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Login, ACL and TLS settings for a ZooKeeper ensemble.
  *
  * @param login {@code user:password} for ZooKeeper's digest scheme, null for none
- * @param ours whether new nodes are writable only for {@code login} and readable for all others; if false, they are
+ * @param ours whether new znodes are writable only for {@code login} and readable for all others; if false, they are
  *     writable for everyone. Existing nodes keep their ACL
  * @param tls null for connections without TLS
  */

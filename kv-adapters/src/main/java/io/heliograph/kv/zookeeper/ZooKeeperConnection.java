@@ -80,7 +80,7 @@ final class ZooKeeperConnection implements AutoCloseable {
             throws EnsembleUnavailableException {
         ZooKeeper client = connected(deadline);
         for (String path : paths) {
-            // the recipe would repeat a request that the server does not know without a pause
+            // test for support first: Curator's recipe would retry an unsupported request in a tight loop
             Code code = AsyncResponse.watch(client, path).code(deadline);
             if (code != Code.OK) {
                 throw new EnsembleUnavailableException("watching " + path + ": ZooKeeper error " + code);
@@ -103,7 +103,7 @@ final class ZooKeeperConnection implements AutoCloseable {
                             changed.accept(event.getPath());
                         }
                     });
-                    // events from before the connection was back are lost; the first time, nothing is
+                    // events during a disconnection are lost, so report the whole path after a reconnect
                     watcher.getResetListenable().addListener(() -> changed.accept(added));
                     watcher.start();
                     return watcher;

@@ -255,9 +255,9 @@ final class ZooKeeperDelivery {
     }
 
     /**
-     * Reads the fences of write sets whose responses are missing. Our revision in the fence means delivered, a newer
-     * one fenced. An older one means nothing, because the transaction may still arrive. Nor does our revision after a
-     * repair, because the fence may have held it before.
+     * Reads the fences of write sets whose responses are missing. If the fence holds the write set's revision, it was
+     * delivered; if it holds a newer one, it is fenced. An older revision is inconclusive, because the transaction may
+     * still arrive. After a repair the same revision is inconclusive too, because the fence may have held it before.
      */
     private void readBack(Map<WriteSet, Code> unknown) {
         unknown.forEach((set, code) ->

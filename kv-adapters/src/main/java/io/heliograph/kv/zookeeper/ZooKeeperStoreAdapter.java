@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ZooKeeperStoreAdapter implements StoreAdapter {
 
-    /** A batch may start rounds for this many timeouts. */
+    /** A batch starts no round of requests after this multiple of the timeout. */
     private static final int BATCH_TIMEOUTS = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperStoreAdapter.class);
@@ -105,7 +105,7 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
         return request("reading", () -> reader().readKeys(List.copyOf(keys)));
     }
 
-    /** Needs ZooKeeper 3.6. */
+    /** Requires ZooKeeper 3.6 or later, for persistent recursive watches. */
     @Override
     public void watch(Collection<String> prefixes, Consumer<String> changed) {
         try {
@@ -116,7 +116,7 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
                     path -> (path.equals(paths.top()) ? Optional.of("") : paths.key(path)).ifPresent(changed),
                     Deadline.in(settings.timeout()));
         } catch (EnsembleUnavailableException e) {
-            LOG.debug("Store {}: no events: {}", settings.name(), e.getMessage());
+            LOG.debug("Cannot watch store {}: {}", settings.name(), e.getMessage());
         }
     }
 

@@ -17,7 +17,7 @@ public record ZooKeeperTlsSettings(Path ca, @Nullable Path certificate, @Nullabl
      */
     public ZooKeeperTlsSettings {
         if ((certificate == null) != (key == null)) {
-            throw new IllegalArgumentException("certificate and key go together");
+            throw new IllegalArgumentException("certificate and key must be set together");
         }
     }
 }

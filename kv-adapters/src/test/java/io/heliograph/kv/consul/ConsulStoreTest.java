@@ -299,7 +299,7 @@ class ConsulStoreTest {
     }
 
     @Test
-    void when_the_store_belongs_to_another_cluster_then_nothing_is_written_until_it_is_adopted() throws StoreException {
+    void when_the_store_belongs_to_another_group_then_nothing_is_written_until_it_is_adopted() throws StoreException {
         consul.put("heliograph/owner", "billing", "0");
 
         StoreResult rejected = store.deliver(List.of(pair("a", 7))).get(0);
@@ -317,7 +317,7 @@ class ConsulStoreTest {
     }
 
     @Test
-    void when_another_cluster_adopts_the_store_before_the_write_then_nothing_is_written() {
+    void when_another_group_adopts_the_store_before_the_write_then_nothing_is_written() {
         store.deliver(List.of(pair("a", 7)));
         consul.onWrite.add(runFirst(() -> consul.put("heliograph/owner", "billing", "0")));
 

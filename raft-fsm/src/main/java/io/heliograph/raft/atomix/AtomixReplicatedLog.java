@@ -54,27 +54,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The replicated log on atomix-raft. An empty node joins its group first ({@link JoinProcedure}), then has a {@link RaftNode}. */
+/** The replicated log on atomix-raft. An empty node runs the {@link JoinProcedure} first, then a {@link RaftNode}. */
 public final class AtomixReplicatedLog implements ReplicatedLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AtomixReplicatedLog.class);
 
-    /** Pause before a request is sent to the leader again. */
-    private static final Duration PAUSE = Duration.ofMillis(50);
-    /** Time for the way to the leader and back. */
-    /** Less than a connection carries: a response that is not sent would mean that nothing was appended. */
+    /** Delay before a request to the leader is retried. */
+    private static final Duration RETRY_DELAY = Duration.ofMillis(50);
+    /** Allowance for the network round trip to the leader. */
+    /** Below the frame size limit: the error for an oversized response would imply that nothing was appended. */
     private static final int MAX_OUTCOME_BYTES = 4 * 1024 * 1024;
 
     private static final Duration ROUND_TRIP = Duration.ofSeconds(1);
 
-    /** Kinds of requests that only the leader can carry out. Part of the subjects between nodes. */
+    /** Request types that only the leader can execute. Each is the suffix of a message subject. */
     private static final String APPEND = "-append";
 
     private static final String CHANGE = "-members";
     private static final String BARRIER = "-barrier";
     private static final String COMMITTED = "-committed";
     private static final String TRANSFER = "-transfer";
-    /** Request of a founder to an empty node. */
+    /** Subject of the request by which a bootstrapped node (the founder) reserves an empty node for its new group. */
     private static final String PROMISE = "heliograph-promise";
 
     private final RaftSettings settings;
@@ -91,7 +91,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private volatile NodeIdentity identity;
     private volatile @Nullable RaftNode node;
     private volatile @Nullable GroupChecks checks;
-    /** Why the group that this node creates has not begun. */
+    /** Why the bootstrap of this node's new group has not completed. */
     private volatile String founding = "";
 
     private volatile boolean isClosed;
@@ -112,7 +112,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         this.network = network;
         this.stateMachine = stateMachine;
         this.failStop = (exitCode, message, cause) -> {
-            // closing interrupts writes
+            // close() interrupts writes in progress
             if (!isClosed) {
                 failStop.stop(exitCode, message, cause);
             }
@@ -122,12 +122,12 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     /**
-     * Restores the state on disk and starts to take part in the group. An empty node starts to join the group of the configured
-     * members. Returns before there is a leader.
+     * Restores the state on disk and starts to participate in the group. An empty node starts to join the group of the
+     * configured members. Returns before there is a leader.
      *
-     * @param barrierCommand a command that changes nothing
-     * @param written the newest log entries whose writes this node's stores have, by number of the group: the node may have acknowledged
-     *     them, and lack them because an older copy of its directory was restored
+     * @param barrierCommand a no-op command
+     * @param written by group number, the highest log index found in this node's stores. The node may have acknowledged
+     *     that entry and lost it, if its directory was restored from an older copy
      * @throws IOException if the node cannot listen on its address, or cannot use its directory
      * @throws CorruptLogException if a file is damaged
      * @throws NotBootstrappedException if the node is empty and the only configured member
@@ -146,7 +146,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         MemberNetwork network;
         try {
             network = MemberNetwork.open(
-                    settings.cluster(), settings.self(), settings.listen(), addresses, settings.tls());
+                    settings.groupName(), settings.self(), settings.listen(), addresses, settings.tls());
         } catch (IOException e) {
             throw new IOException("cannot listen on raft.listen " + settings.listen() + ": " + e.getMessage(), e);
         }
@@ -199,7 +199,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
 
     private void start() throws IOException, CorruptLogException {
         network.serveAnyone(
-                JoinProcedure.WHO,
+                JoinProcedure.IDENTITY,
                 request -> CompletableFuture.completedFuture(currentIdentity().encode()));
         network.serveAnyone(PROMISE, request -> CompletableFuture.supplyAsync(() -> promise(request), membershipThread)
                 .thenCompose(promised -> promised));
@@ -208,7 +208,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 if (isFounder()) {
                     membershipThread.execute(this::found);
                 } else {
-                    takePart(identity);
+                    participate(identity);
                 }
             }
             case JOINING -> joining.start();
@@ -216,7 +216,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         }
     }
 
-    /** Whether this node was bootstrapped, and its group has not begun. */
+    /** Whether this node was bootstrapped, and its new group has not started yet. */
     private boolean isFounder() throws IOException, CorruptLogException {
         return !identity.hasBegun()
                 && identity.members().members().size() > 1
@@ -225,10 +225,12 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     /**
-     * Begins the new group when a majority of the configured nodes has promised to be part of no other new one. A node that lost its disk and is cut off
-     * would otherwise begin a second group. If there is one already, this node joins that.
+     * Starts the new group once a majority of the configured nodes has promised not to join another new group.
+     * Otherwise, a partitioned node that was bootstrapped after losing its disk would start a second group. If a group
+     * exists already, this node joins it.
      *
-     * <p>A crash leaves a founder that asks again, or an empty node. A promise is durable before the response.
+     * <p>After a crash, the node is either empty or a founder that repeats this procedure. A promise is durable before
+     * it is sent.
      */
     private void found() {
         JoinProcedure.identities(network, settings.members().keySet(), settings.self())
@@ -244,22 +246,23 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 .toList();
         boolean hasOther = members.stream()
                 .anyMatch(other -> other.hasBegun()
-                        // of two new ones, the same goes on everywhere
+                        // tie-break between two new groups: the lower number wins
                         || other.group().number() < identity.group().number());
         if (hasOther) {
-            LOG.warn("There is a group already: this node joins it instead of creating another one");
+            LOG.warn("Bootstrap cancelled: a group exists already, and this node joins it");
             save(NodeIdentity.NONE);
             joining.start();
         } else if (!members.isEmpty()) {
-            membershipThread.schedule(PAUSE, this::found); // the other one withdraws, or has just begun
+            membershipThread.schedule(
+                    RETRY_DELAY, this::found); // wait until the other founder withdraws or starts its group
         } else {
             others.values().removeIf(other -> other.state() != State.JOINING);
-            askForPromises(others.keySet()).thenAcceptAsync(this::beginWith, membershipThread);
+            requestPromises(others.keySet()).thenAcceptAsync(this::beginWith, membershipThread);
         }
     }
 
-    /** Returns the nodes that promise to be part of no other new group. */
-    private CompletableFuture<Set<String>> askForPromises(Set<String> empty) {
+    /** Returns the nodes that promise not to join another new group. */
+    private CompletableFuture<Set<String>> requestPromises(Set<String> empty) {
         byte[] self = settings.self().getBytes(StandardCharsets.UTF_8);
         byte[] request = ByteBuffer.allocate(Long.BYTES + self.length)
                 .putLong(identity.group().number())
@@ -292,16 +295,17 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         String note = "the new group begins when a majority of the nodes responds; start " + String.join(", ", missing)
                 + ", or repair the connection";
         if (!note.equals(founding)) {
-            LOG.info("Not begun yet: {}", note);
+            LOG.info("Bootstrap incomplete: {}", note);
             founding = note;
         }
-        membershipThread.schedule(PAUSE, this::found);
+        membershipThread.schedule(RETRY_DELAY, this::found);
     }
 
     /**
-     * Promises a founder to be part of no other new group, unless another founder has that promise and has not withdrawn. The membership thread.
+     * Promises a founder not to join another new group, unless a different founder holds that promise and has not
+     * withdrawn. Runs on the membership thread.
      *
-     * @param request number of the group, then the id of its founder
+     * @param request group number, followed by the founder's id
      */
     private CompletableFuture<byte[]> promise(byte[] request) {
         long number = ByteBuffer.wrap(request).getLong();
@@ -349,21 +353,21 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         }
         LOG.info("This node is now a member of its group");
         try {
-            takePart(member);
+            participate(member);
         } catch (IOException | CorruptLogException | RuntimeException e) {
             failStop.stop(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
         }
     }
 
-    private void takePart(NodeIdentity member) throws IOException, CorruptLogException {
+    private void participate(NodeIdentity member) throws IOException, CorruptLogException {
         RaftNode opened =
                 new RaftNode(settings, member, files, network, stateMachine, failStop, applied, this::membersCommitted);
         identity = member;
         node = opened;
         listeners.forEach(opened::onLeadershipChange);
         String group = member.group().subject();
-        network.serve(group + APPEND, request -> carryOut(opened, APPEND, request));
-        network.serve(group + CHANGE, request -> carryOut(opened, CHANGE, request));
+        network.serve(group + APPEND, request -> execute(opened, APPEND, request));
+        network.serve(group + CHANGE, request -> execute(opened, CHANGE, request));
         network.serve(group + BARRIER, request -> commitBarrier(number(request)).thenApply(AtomixReplicatedLog::bytes));
         network.serve(group + COMMITTED, request -> leaderCommit(opened).thenApply(AtomixReplicatedLog::bytes));
         network.serve(
@@ -378,7 +382,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         started.start();
     }
 
-    /** After a restart, this node accepts requests of these members only, even before it knows what is committed. */
+    /** Saves the committed member list, so that a restarted node accepts requests from these members only. */
     private synchronized void membersCommitted(MemberList list) {
         if (list.index() > identity.members().index()) {
             save(new NodeIdentity(identity.state(), identity.group(), identity.committed(), list));
@@ -394,7 +398,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         }
     }
 
-    /** This node no longer takes part, also after a restart. */
+    /** Leaves the group permanently; the new state survives a restart. */
     private synchronized void leave(State why) {
         RaftNode opened = node;
         if (opened == null || identity.state() != State.MEMBER) {
@@ -434,8 +438,8 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     /**
-     * Returns after this node has applied the entry, so that a client that reads here sees its own write. A node that is behind does not
-     * delay the outcome for longer than a second.
+     * Forwards a request to the leader. Completes after this node has applied the entry (read-your-writes), but a
+     * lagging node delays the outcome by at most one second.
      */
     private CompletableFuture<CommitOutcome> onLeader(String kind, byte[] request, Duration timeout) {
         return send(kind, request, timeout, System.nanoTime() + timeout.toNanos())
@@ -446,7 +450,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
 
     /** Sends the request to the leader, and retries while it is rejected with {@code RETRY}. */
     private CompletableFuture<CommitOutcome> send(String kind, byte[] request, Duration timeout, long deadlineNanos) {
-        // a leader that is found late still gets a moment to commit
+        // even if the leader is found just before the deadline, allow some time for the commit
         Duration left = Duration.ofNanos(Math.max(deadlineNanos - System.nanoTime(), ROUND_TRIP.toNanos()));
         RaftNode opened = node;
         String leader = status().leaderOrNull();
@@ -454,7 +458,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         if (opened == null || leader == null) {
             attempt = rejected(Reason.RETRY, noLeader(timeout));
         } else if (leader.equals(settings.self())) {
-            attempt = carryOut(opened, kind, request, left);
+            attempt = execute(opened, kind, request, left);
         } else {
             attempt = forward(leader, kind, request, left);
         }
@@ -465,9 +469,9 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
             if (System.nanoTime() - deadlineNanos >= 0 || isClosed) {
                 return rejected(Reason.UNAVAILABLE, rejected.message());
             }
-            // also ends if this node is closed meanwhile
+            // a timeout, so that the delay also ends if this node is closed meanwhile
             return new CompletableFuture<@Nullable Void>()
-                    .completeOnTimeout(null, PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+                    .completeOnTimeout(null, RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
                     .thenCompose(paused -> send(kind, request, timeout, deadlineNanos))
                     .exceptionally(failure -> new Unknown("internal error: " + failure.getMessage()));
         });
@@ -492,7 +496,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 .array();
         Duration limit = timeout.plus(ROUND_TRIP);
         return network.send(leader, identity.group().subject() + kind, message, limit)
-                // also while it connects: then the request can be sent later
+                // the timeout includes connecting; the request may still be sent afterwards
                 .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((response, failure) -> {
                     if (failure == null) {
@@ -508,12 +512,12 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 });
     }
 
-    /** Carries out the request of another node. Always completes normally: an error would mean that nothing was appended. */
-    private CompletableFuture<byte[]> carryOut(RaftNode leader, String kind, byte[] message) {
+    /** Executes a forwarded request. Always completes normally: an error would imply that nothing was appended. */
+    private CompletableFuture<byte[]> execute(RaftNode leader, String kind, byte[] message) {
         ByteBuffer in = ByteBuffer.wrap(message);
         Duration timeout = Duration.ofMillis(in.getLong());
         byte[] request = Arrays.copyOfRange(message, in.position(), message.length);
-        return carryOut(leader, kind, request, timeout).thenApply(outcome -> {
+        return execute(leader, kind, request, timeout).thenApply(outcome -> {
             byte[] response = outcome.encode();
             return response.length <= MAX_OUTCOME_BYTES
                     ? response
@@ -521,8 +525,8 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         });
     }
 
-    /** Carries out the request on this node; rejects it with {@code RETRY} if this node does not lead. */
-    private CompletableFuture<CommitOutcome> carryOut(RaftNode leader, String kind, byte[] request, Duration timeout) {
+    /** Executes the request on this node; rejects it with {@code RETRY} if this node is not the leader. */
+    private CompletableFuture<CommitOutcome> execute(RaftNode leader, String kind, byte[] request, Duration timeout) {
         CompletableFuture<CommitOutcome> outcome =
                 kind.equals(APPEND) ? leader.append(request) : change(leader, MemberChange.decode(request));
         return outcome.completeOnTimeout(
@@ -531,7 +535,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** A leader that is to be removed or replaced transfers leadership first; the next leader gets the change. */
+    /** A leader that is to be removed or replaced transfers leadership first; the next leader applies the change. */
     private CompletableFuture<CommitOutcome> change(RaftNode leader, MemberChange change) {
         boolean mustLeave = !(change instanceof MemberChange.Add) && change.id().equals(settings.self());
         if (!mustLeave || !status().isLeader()) {
@@ -540,8 +544,8 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         return transferLeadership()
                 .handle((next, failure) -> failure != null && status().isLeader()
                         ? new Rejected(
-                                Reason.REFUSED, "this node leads, and no other member could take over leadership")
-                        : new Rejected(Reason.RETRY, "this node does not lead"));
+                                Reason.REFUSED, "this node is the leader, and leadership could not be transferred")
+                        : new Rejected(Reason.RETRY, "this node is not the leader"));
     }
 
     @Override
@@ -550,7 +554,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletableFuture<byte[]> ask(String member, String subject, byte[] request, Duration timeout) {
+    public CompletableFuture<byte[]> send(String member, String subject, byte[] request, Duration timeout) {
         return network.send(member, subject, request, timeout);
     }
 
@@ -558,7 +562,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     public List<GroupMember> members() {
         RaftNode opened = node;
         return opened == null
-                // only a member knows who votes
+                // only a member knows which members are voters
                 ? settings.members().values().stream()
                         .map(member -> member.withVoting(false))
                         .toList()
@@ -602,7 +606,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         return awaitIndex(COMMITTED, timeout, this::leaderCommit);
     }
 
-    /** Asks the leader for an index, and waits until this node has applied it. */
+    /** Requests an index from the leader, and waits until this node has applied it. */
     private CompletableFuture<Long> awaitIndex(
             String kind, Duration timeout, Function<RaftNode, CompletableFuture<Long>> onLeader) {
         RaftNode opened = node;
@@ -621,7 +625,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         RaftNode opened = node;
         return opened == null
                 ? CompletableFuture.failedFuture(new IllegalStateException("this node is not a member yet"))
-                : carryOut(opened, APPEND, barrierCommand, Duration.ofMillis(timeoutMillis))
+                : execute(opened, APPEND, barrierCommand, Duration.ofMillis(timeoutMillis))
                         .thenApply(outcome -> {
                             if (outcome instanceof Committed committed) {
                                 return committed.index();
@@ -634,7 +638,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private CompletableFuture<Long> leaderCommit(RaftNode leader) {
         RaftStatus status = leader.status();
         if (!status.isLeader()) {
-            return CompletableFuture.failedFuture(new IllegalStateException("this node does not lead"));
+            return CompletableFuture.failedFuture(new IllegalStateException("this node is not the leader"));
         }
         return leader.identity().committed().term() == status.term()
                 ? CompletableFuture.completedFuture(status.commitIndex())
@@ -682,8 +686,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         RaftNode opened = node;
         boolean isVoter = members().stream().anyMatch(member -> member.id().equals(to) && member.voting());
         if (opened == null || !isVoter) {
-            return CompletableFuture.failedFuture(
-                    new IllegalArgumentException("no member with a vote has the id '" + to + "'"));
+            return CompletableFuture.failedFuture(new IllegalArgumentException("no voter has the id '" + to + "'"));
         }
         String leader = status().leaderOrNull();
         return leader == null || leader.equals(settings.self())
@@ -699,7 +702,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     @Override
     public CompletableFuture<String> transferLeadership() {
         CompletableFuture<String> next =
-                CompletableFuture.failedFuture(new IllegalStateException("no other member has a vote"));
+                CompletableFuture.failedFuture(new IllegalStateException("there is no other voter"));
         for (GroupMember member : members()) {
             if (member.voting() && !member.id().equals(settings.self())) {
                 next = next.exceptionallyCompose(

@@ -32,11 +32,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Works on the Raft directory of a stopped node: creates a group, or reads the state of one that lost its majority. */
+/** Operates on a stopped node's Raft directory: creates a group, or reads the state of one that lost its quorum. */
 public final class OfflineRaftDirectory {
 
     /**
-     * A state that was read.
+     * State read from a log or snapshot.
      *
      * @param index last log entry that it contains
      * @param term term of that entry
@@ -53,7 +53,7 @@ public final class OfflineRaftDirectory {
             long incarnation,
             SortedMap<String, GroupMember> members) {
 
-        /** The same state of a known group. */
+        /** Returns a copy with this group number. */
         public LogState of(long number) {
             return new LogState(index, term, newestTerm, number, incarnation, members);
         }
@@ -66,11 +66,11 @@ public final class OfflineRaftDirectory {
     private OfflineRaftDirectory() {}
 
     /**
-     * Restores the newest snapshot and every entry after it, also those that may not be committed: an acknowledged entry may be
-     * among them, and nobody is left to ask.
+     * Restores the newest snapshot and every entry after it, including entries that are not known to be committed: a
+     * client may have seen one of them acknowledged, and without a quorum that cannot be determined.
      *
      * @throws CorruptLogException if a file is damaged
-     * @throws IOException if the directory has no state of a member
+     * @throws IOException if the directory does not contain a member's state
      */
     public static LogState read(Path directory, RaftStateMachine stateMachine) throws IOException, CorruptLogException {
         return read(directory, RaftDirectory.open(directory), stateMachine);
@@ -114,7 +114,8 @@ public final class OfflineRaftDirectory {
     }
 
     /**
-     * Creates a new group with this node. It begins when a majority of the configured nodes responds; they are admitted when they start.
+     * Creates a new group with this node. The group starts when a majority of the configured nodes responds; they are
+     * admitted when they start.
      *
      * @return ids of the members that did not respond, and may belong to a group already
      * @throws IOException if this node or another member belongs to a group already, or the directory cannot be written
@@ -134,18 +135,18 @@ public final class OfflineRaftDirectory {
                 .toList();
     }
 
-    /** Asks the other configured nodes for their identity. */
+    /** Requests the identity of the other configured nodes. */
     private static Map<String, NodeIdentity> others(RaftSettings settings) throws IOException {
         Map<String, String> addresses = new TreeMap<>();
         settings.members().forEach((id, member) -> addresses.put(id, member.raft()));
-        try (MemberNetwork network =
-                MemberNetwork.open(settings.cluster(), settings.self(), settings.listen(), addresses, settings.tls())) {
+        try (MemberNetwork network = MemberNetwork.open(
+                settings.groupName(), settings.self(), settings.listen(), addresses, settings.tls())) {
             return JoinProcedure.identities(network, addresses.keySet(), settings.self())
                     .join();
         }
     }
 
-    /** Returns other nodes that run, belong to the same group, and are more than half of the configured ones; empty if there are none. */
+    /** Returns the other running nodes of one group if they are a majority of the configured nodes, else none. */
     public static List<String> workingMajority(RaftSettings settings) throws IOException {
         Map<NodeIdentity.Group, List<String>> groups = new HashMap<>();
         others(settings).forEach((id, other) -> {
@@ -190,7 +191,7 @@ public final class OfflineRaftDirectory {
      * @param self id of the node; the others do not vote until they have joined
      * @param members ids of all members
      * @param number see {@link #newNumber}
-     * @param state state to begin with, null for none
+     * @param state initial state, null for none
      * @param application the state machine's snapshot, if there is a state
      * @throws IOException if the directory is in use, or cannot be written
      */

@@ -17,7 +17,7 @@ final class Frame {
 
     /** Kinds of frame, with their numbers on the wire. */
     enum Kind {
-        /** First frame in each direction: id is the protocol version, subject the cluster name, payload the node id. */
+        /** First frame in each direction: id is the protocol version, subject the group name, payload the node id. */
         HELLO(1),
         /** Subject selects the handler. */
         REQUEST(2),
@@ -41,7 +41,7 @@ final class Frame {
 
     private static final int MAX_SUBJECT = 1024;
 
-    /** Begins the failure of a request whose subject the receiver does not know. */
+    /** Prefix of the error response to a request with an unknown subject. */
     static final String NO_HANDLER = "no handler for ";
 
     final Kind kind;

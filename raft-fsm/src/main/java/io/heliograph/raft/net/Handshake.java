@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exchanges protocol version, cluster name and node id, first thing on every connection; the connecting side sends first.
- * Rejects a peer of another protocol version or cluster, an unexpected node, and a peer that takes too long. The accepting side tells
- * the peer the reason.
+ * Exchanges protocol version, group name and node id, first thing on every connection; the connecting side sends first.
+ * Rejects a peer of another protocol version or group, an unexpected node, and a peer that takes too long. The
+ * accepting side tells the peer the reason.
  */
 final class Handshake extends ChannelInboundHandlerAdapter {
 
@@ -43,22 +43,22 @@ final class Handshake extends ChannelInboundHandlerAdapter {
     /** Nodes with different versions never exchange messages. Development builds before 0.1.0 send 0. */
     static final long PROTOCOL_VERSION = 1;
 
-    /** For the whole handshake, including that of TLS. */
+    /** Timeout for the whole handshake, including the TLS handshake. */
     static final long TIMEOUT_MILLIS = 2000;
 
-    /** For a rejected peer to read the reason. */
+    /** Time for a rejected peer to read the reason before the connection is closed. */
     private static final long REJECTION_MILLIS = 500;
 
     private final Frame hello;
-    private final String cluster;
+    private final String groupName;
     private final Callbacks callbacks;
     private @Nullable Future<?> timeout;
     private String peer = "";
     private boolean finished;
 
-    Handshake(String cluster, String self, Callbacks callbacks) {
-        this.hello = new Frame(Frame.Kind.HELLO, PROTOCOL_VERSION, cluster, self.getBytes(StandardCharsets.UTF_8));
-        this.cluster = cluster;
+    Handshake(String groupName, String self, Callbacks callbacks) {
+        this.hello = new Frame(Frame.Kind.HELLO, PROTOCOL_VERSION, groupName, self.getBytes(StandardCharsets.UTF_8));
+        this.groupName = groupName;
         this.callbacks = callbacks;
     }
 
@@ -105,9 +105,9 @@ final class Handshake extends ChannelInboundHandlerAdapter {
             return "protocol versions " + frame.id + " and " + PROTOCOL_VERSION
                     + " are incompatible; run the same version of heliograph on both nodes";
         }
-        if (!frame.subject.equals(cluster)) {
-            // does not name this node's cluster: the peer can be anyone
-            return "it belongs to another cluster, '" + PeerErrors.sanitize(frame.subject) + "'";
+        if (!frame.subject.equals(groupName)) {
+            // do not reveal this node's group name: the peer is not authenticated
+            return "it belongs to another group, '" + PeerErrors.sanitize(frame.subject) + "'";
         }
         return callbacks.rejectionReason(peer, context.channel());
     }

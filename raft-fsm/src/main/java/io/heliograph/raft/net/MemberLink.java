@@ -40,7 +40,7 @@ final class MemberLink {
 
     /** Shared by all links of a {@link MemberNetwork} and its {@link PeerServer}. */
     record NetworkContext(
-            String cluster,
+            String groupName,
             String self,
             EventLoopGroup loop,
             ChannelFactory<? extends Channel> sockets,
@@ -49,7 +49,7 @@ final class MemberLink {
             RateLimitedLog log,
             Function<String, @Nullable Instant> certificatesSince) {
 
-        /** Why a certificate does not count for this node any more, or null. */
+        /** Returns an error if the certificate was issued before the peer's machine was replaced, otherwise null. */
         @Nullable
         String ageProblem(String peer, @Nullable X509Certificate certificate) {
             Instant since = certificatesSince.apply(peer);
@@ -65,7 +65,7 @@ final class MemberLink {
     private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(1);
     private static final int CONNECT_MILLIS = 1000;
 
-    /** For name lookup, connect and handshake together. */
+    /** Timeout for name lookup, connect and handshake together. */
     private static final long TOTAL_MILLIS =
             RESOLVE_TIMEOUT.toMillis() + CONNECT_MILLIS + Handshake.TIMEOUT_MILLIS + 500;
 
@@ -90,7 +90,7 @@ final class MemberLink {
 
     private long rejectionNanos;
 
-    /** A second connection for large requests; null for that one itself. */
+    /** A second connection for large requests; null in the second link itself. */
     private final @Nullable MemberLink large;
 
     MemberLink(NetworkContext shared, String member, HostPort address) {
@@ -121,7 +121,7 @@ final class MemberLink {
         if (Frame.isTooLarge(subject, request)) {
             return CompletableFuture.failedFuture(new RequestFailedException(Frame.tooLarge(request), null));
         }
-        if (large != null && request.length > MemberMessaging.LARGE) {
+        if (large != null && request.length > MemberMessaging.LARGE_REQUEST_BYTES) {
             return large.send(subject, request, timeout);
         }
         return connection()
@@ -210,7 +210,7 @@ final class MemberLink {
                 }
                 channel.pipeline().addLast(new Frame.Codec());
                 channel.pipeline()
-                        .addLast(new Handshake(shared.cluster(), shared.self(), new HandshakeCallbacks(opened)));
+                        .addLast(new Handshake(shared.groupName(), shared.self(), new HandshakeCallbacks(opened)));
             }
         };
     }
@@ -249,7 +249,7 @@ final class MemberLink {
         public void failed(String peer, Channel channel, Throwable reason) {
             String message = PeerErrors.message(reason);
             IOException failure = new IOException(member + " at " + address + ": " + message, reason);
-            // a peer that stops is no error, and may be back at once
+            // a peer that shuts down is not an error, and may restart immediately
             if (!(reason instanceof EOFException) && !PeerErrors.isConnectionLoss(reason)) {
                 synchronized (MemberLink.this) {
                     rejection = failure;

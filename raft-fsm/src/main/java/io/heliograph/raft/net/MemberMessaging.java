@@ -9,8 +9,8 @@ import java.util.function.Function;
 /** Requests between the nodes of a group. {@link MemberNetwork} sends them over TCP. */
 public interface MemberMessaging extends AutoCloseable {
 
-    /** Requests with more bytes do not delay smaller ones, even on a slow line. */
-    int LARGE = 32 * 1024;
+    /** Requests above this size use a separate connection, so that they do not delay heartbeats on a slow link. */
+    int LARGE_REQUEST_BYTES = 32 * 1024;
 
     /**
      * Replaces the member list.
@@ -45,7 +45,7 @@ public interface MemberMessaging extends AutoCloseable {
     @Override
     void close();
 
-    /** Returns the reason for which a request is rejected that is not from a member. */
+    /** Returns the error message for a request from a node that is not a member. */
     static String notAMember(String id) {
         return "'" + id + "' is not a member; add it first (heliograph member add " + id
                 + " --raft HOST:PORT --http URL)";

@@ -42,24 +42,24 @@ public final class MemberNetwork implements MemberMessaging {
     private final MemberLink.NetworkContext shared;
     private final PeerServer server;
 
-    private MemberNetwork(String cluster, String self, @Nullable PeerTls tls, NameLookup names) {
+    private MemberNetwork(String groupName, String self, @Nullable PeerTls tls, NameLookup names) {
         this.self = self;
         RateLimitedLog log = new RateLimitedLog(line -> LOG.warn("{}", line), System::nanoTime);
         this.shared = new MemberLink.NetworkContext(
-                cluster, self, loop, NioSocketChannel::new, names, tls, log, this::acceptedSince);
+                groupName, self, loop, NioSocketChannel::new, names, tls, log, this::acceptedSince);
         this.server = new PeerServer(shared, this::addressOf, services);
     }
 
     /** As {@link #open(String, String, String, Map, TlsFiles)}, without TLS. */
-    public static MemberNetwork open(String cluster, String self, String listen, Map<String, String> members)
+    public static MemberNetwork open(String groupName, String self, String listen, Map<String, String> members)
             throws IOException {
-        return open(cluster, self, listen, members, null);
+        return open(groupName, self, listen, members, null);
     }
 
     /**
      * Opens the network and listens for connections.
      *
-     * @param cluster name of the group; peers of another one are rejected
+     * @param groupName name of the group; peers of another one are rejected
      * @param self id of this node
      * @param listen {@code host:port} to listen on
      * @param members {@code host:port} of every member by id
@@ -69,13 +69,13 @@ public final class MemberNetwork implements MemberMessaging {
      * @throws IllegalArgumentException if an address is not {@code host:port}
      */
     public static MemberNetwork open(
-            String cluster, String self, String listen, Map<String, String> members, @Nullable TlsFiles tls)
+            String groupName, String self, String listen, Map<String, String> members, @Nullable TlsFiles tls)
             throws IOException {
-        return open(cluster, self, listen, members, tls, InetAddress::getAllByName);
+        return open(groupName, self, listen, members, tls, InetAddress::getAllByName);
     }
 
     static MemberNetwork open(
-            String cluster,
+            String groupName,
             String self,
             String listen,
             Map<String, String> members,
@@ -84,7 +84,7 @@ public final class MemberNetwork implements MemberMessaging {
             throws IOException {
         HostPort address = HostPort.parse(listen);
         PeerTls peerTls = tls == null ? null : new PeerTls(tls);
-        MemberNetwork network = new MemberNetwork(cluster, self, peerTls, new NameLookup(names));
+        MemberNetwork network = new MemberNetwork(groupName, self, peerTls, new NameLookup(names));
         try {
             network.setMembers(members);
             Map<String, Instant> accepted = new HashMap<>();
@@ -143,7 +143,7 @@ public final class MemberNetwork implements MemberMessaging {
         Map<String, Instant> before = accepted;
         accepted = Map.copyOf(certificatesSince);
         synchronized (links) {
-            // the machine at the old address can still be connected
+            // the machine at the old address may still be connected
             links.replaceAll((id, link) -> {
                 if (!certificatesSince
                         .getOrDefault(id, Instant.EPOCH)

@@ -47,8 +47,8 @@ final class PeerErrors {
         return sanitize(shown.getMessage() == null ? shown.getClass().getSimpleName() : shown.getMessage());
     }
 
-    /** Whether no trusted CA signed the certificate, or another CA of the same name did. */
-    static boolean isUnsigned(Throwable cause) {
+    /** Whether the certificate is not signed by a trusted CA, including the case of another CA with the same name. */
+    static boolean isUntrusted(Throwable cause) {
         return cause instanceof CertPathBuilderException
                 || (cause instanceof CertPathValidatorException invalid
                         && (invalid.getReason() == BasicReason.INVALID_SIGNATURE
@@ -63,7 +63,7 @@ final class PeerErrors {
         if (cause instanceof CertificateNotYetValidException) {
             return "its certificate is not valid yet (" + sanitize(message) + "); are both clocks right?";
         }
-        if (isUnsigned(cause)) {
+        if (isUntrusted(cause)) {
             return "its certificate is not signed by a CA in raft.tls.ca";
         }
         if (cause instanceof CertificateException && message.startsWith("No ")) {

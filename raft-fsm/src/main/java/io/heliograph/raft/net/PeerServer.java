@@ -63,7 +63,7 @@ final class PeerServer {
     private final Map<String, Service> services;
     private final PendingConnections pending = new PendingConnections(MAX_PENDING, new Random());
     private final InboundConnections connections;
-    /** Not the one of the links: strangers can keep it busy. */
+    /** Separate from the links' event loop, because unauthenticated peers can keep it busy. */
     private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("raft-inbound", true));
 
     private @Nullable Channel listening;
@@ -122,7 +122,7 @@ final class PeerServer {
                     channel.pipeline().addLast(new OptionalTlsHandler(tls));
                 }
                 channel.pipeline().addLast(new Frame.Codec());
-                channel.pipeline().addLast(new Handshake(shared.cluster(), shared.self(), new HandshakeCallbacks()));
+                channel.pipeline().addLast(new Handshake(shared.groupName(), shared.self(), new HandshakeCallbacks()));
             }
         };
     }
@@ -231,7 +231,7 @@ final class PeerServer {
         if (listening != null) {
             listening.close().awaitUninterruptibly();
         }
-        // Java frees the port only when the loop has noticed that its channel is closed
+        // Java releases the port only after the event loop has processed the channel's closure
         loop.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 
@@ -373,7 +373,7 @@ final class PeerServer {
             this.names = certificate == null ? null : new CertificateNames(certificate);
         }
 
-        /** Why the certificate does not allow requests of members, or null. The members can change after the handshake. */
+        /** Why the certificate is not valid for a member, or null. The members can change after the handshake. */
         private @Nullable String certificateProblem() {
             String problem = shared.ageProblem(peer, certificate);
             return problem != null || names == null ? problem : nameProblem(peer, names);

@@ -103,7 +103,7 @@ final class PeerTls {
     }
 
     private synchronized void renew() {
-        // new permissions or the start of validity can fix a problem without a new modification time
+        // changed permissions or the start of validity can fix a problem without a new modification time
         if (!changes.haveChanged() && problem.isEmpty()) {
             return;
         }

@@ -134,7 +134,7 @@ public final class TlsMaterial {
             return chain;
         } catch (GeneralSecurityException e) {
             for (Throwable at = e; at != null; at = at.getCause()) {
-                if (PeerErrors.isUnsigned(at)) {
+                if (PeerErrors.isUntrusted(at)) {
                     throw new IOException(
                             files.certificate() + " is not signed by a CA in " + files.ca()
                                     + "; add missing intermediate certificates to " + files.certificate(),

@@ -126,7 +126,7 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_the_leader_dies_then_a_follower_keeps_a_write_until_there_is_the_next_one() throws Exception {
+    void when_the_leader_dies_then_a_follower_holds_a_write_until_the_next_leader_is_elected() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("before");
             String follower = group.awaitFollower();
@@ -135,7 +135,7 @@ class AtomixReplicatedLogTest {
             // a request on the connection that is being closed has an unknown outcome
             await().atMost(Group.PATIENCE).until(() -> group.logs
                     .get(follower)
-                    .ask(leader, "any", new byte[0], Duration.ofSeconds(1))
+                    .send(leader, "any", new byte[0], Duration.ofSeconds(1))
                     .handle((response, failure) -> RequestFailedException.in(failure) != null)
                     .join());
 
@@ -203,7 +203,7 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_a_follower_is_removed_while_it_writes_then_no_committed_write_is_called_rejected() throws Exception {
+    void when_a_follower_is_removed_while_it_writes_then_no_committed_write_is_reported_as_rejected() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             String leader = group.awaitSettled();
             String follower = group.awaitFollower();
@@ -241,7 +241,7 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_a_follower_has_caught_up_then_it_has_applied_what_was_committed_and_the_log_is_as_long_as_before()
+    void when_a_follower_has_caught_up_then_it_has_applied_what_was_committed_and_nothing_was_appended()
             throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             long index = group.append("before");
@@ -327,7 +327,8 @@ class AtomixReplicatedLogTest {
                     .forEach(group::stop);
             long alone = System.nanoTime();
 
-            // its own elections are no contact; the first is after an election timeout, the last heartbeat before
+            // its own elections do not count as contact; the first one starts at least an election timeout after the
+            // last heartbeat
             Duration silence = group.electionTimeout.multipliedBy(5);
             await().atMost(Group.PATIENCE)
                     .until(() -> System.nanoTime() - alone
@@ -366,7 +367,7 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_snapshot_is_asked_for_then_its_file_exists_and_a_restart_replays_nothing_older() throws Exception {
+    void when_a_snapshot_is_requested_then_its_file_exists_and_a_restart_replays_nothing_older() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             numbered(0, 10).forEach(group::append);
             String id = group.awaitFollower();
@@ -495,7 +496,7 @@ class AtomixReplicatedLogTest {
 
     /** The caller's timeout must not leave the leader in a transfer that never ends. */
     @Test
-    void when_the_caller_of_a_transfer_gives_up_early_then_writes_continue() throws Exception {
+    void when_the_caller_of_a_transfer_times_out_then_writes_continue() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("before");
             String dead = group.awaitFollower();
@@ -518,7 +519,7 @@ class AtomixReplicatedLogTest {
                 group.append(i + text);
             }
             String wiped = group.awaitFollower();
-            // whoever leads must lack the entries
+            // every possible leader must have compacted the entries
             group.logs.values().forEach(log -> log.takeSnapshot().join());
             group.stop(wiped);
             group.wipe(wiped);
@@ -548,17 +549,18 @@ class AtomixReplicatedLogTest {
     @Test
     void when_leadership_is_transferred_to_an_unknown_node_then_the_error_says_so() throws Exception {
         try (Group group = new Group(directory, "a").startAll()) {
-            assertThat(group.logs.get("a").transferLeadership("nobody", Group.PATIENCE))
+            assertThat(group.logs.get("a").transferLeadership("unknown", Group.PATIENCE))
                     .failsWithin(Group.PATIENCE)
                     .withThrowableThat()
-                    .withMessageContaining("no member with a vote has the id 'nobody'");
+                    .withMessageContaining("no voter has the id 'unknown'");
         }
     }
 
-    /** It could vote twice in a term. */
-    /** The only other node that has the write is down. The stores of the first one know its index. */
+    /** The node could otherwise vote twice in one term. */
+    /** The only other node that has the write is down. The restored node's stores contain the write's index. */
     @Test
-    void when_an_old_copy_of_a_node_is_started_then_it_elects_nobody_who_lacks_what_its_stores_have() throws Exception {
+    void when_an_old_copy_of_a_node_is_started_then_it_rejects_candidates_that_lack_the_writes_in_its_stores()
+            throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("first");
             group.stop("a");
@@ -604,12 +606,12 @@ class AtomixReplicatedLogTest {
             group.stop("a");
             VoteRecord.create(RaftDirectory.open(group.directoryOf("a")), 0);
 
-            assertThatThrownBy(() -> group.start("a")).hasMessageContaining("the files are not of the same time");
+            assertThatThrownBy(() -> group.start("a")).hasMessageContaining("the vote record is older than the log");
         }
     }
 
     @Test
-    void when_apply_throws_then_the_process_is_told_to_end_and_the_entry_does_not_count_as_applied() throws Exception {
+    void when_apply_throws_then_the_node_fail_stops_and_the_entry_does_not_count_as_applied() throws Exception {
         try (Group group = new Group(directory, "a").startAll()) {
             group.append("fine");
             Group.Recorder recorder = group.recorders.get("a");
@@ -646,7 +648,7 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_taking_a_snapshot_throws_then_the_process_is_told_to_end() throws Exception {
+    void when_taking_a_snapshot_throws_then_the_node_fail_stops() throws Exception {
         try (Group group = new Group(directory, "a").startAll()) {
             group.append("fine");
             group.recorders.get("a").failSnapshot = true;

@@ -140,7 +140,7 @@ public final class Group implements AutoCloseable {
     public final RecordedStop stops = new RecordedStop();
     private final Path directory;
     public Duration electionTimeout = ELECTION_TIMEOUT;
-    /** What the stores of the next node have that starts. */
+    /** The newest entries in the stores of the next node that is started. */
     Map<Long, Long> written = Map.of();
 
     public Group(Path directory, String... ids) throws Exception {

@@ -40,12 +40,12 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
 /**
- * One simulated life of a group: random writes, faults and changes, then a quiet time in which everything must become well. The
- * seed decides everything.
+ * One simulated run of a group: random writes, faults and membership changes, then a fault-free period in which the
+ * group must recover. The seed determines every event.
  */
 final class History {
 
-    /** What happened, and what is wrong; nothing for a good history. */
+    /** The events and the violations; a correct history has no violations. */
     static final class Report {
         final Map<String, Integer> counts = new TreeMap<>();
         final List<String> violations = new ArrayList<>();
@@ -71,7 +71,7 @@ final class History {
     private static final int EVENTS = 200;
     private static final long SETTLED = 5 * ELECTION_TIMEOUT.toNanos();
     private static final long SLOW_FSYNC = 40 * MILLISECOND;
-    /** For the fsyncs of fast disks, and the threads. */
+    /** Allowance for the fsyncs of fast disks and for thread scheduling. */
     private static final long FAST = 6 * MILLISECOND;
     /** Bytes per second, 0.5 Mbit/s. */
     private static final long SLOW_LINE = 64_000;
@@ -82,7 +82,7 @@ final class History {
         VirtualTime.Process process;
         AtomixReplicatedLog log;
         boolean isConfigured;
-        /** Whether the disk was replaced, and the group has not given the node its vote back. */
+        /** Whether the disk was replaced, and the node has not been promoted to voter again. */
         boolean hasLostDisk;
         /** Whether its removal was requested since its last start with an empty disk. */
         boolean wasRemoved;
@@ -104,7 +104,7 @@ final class History {
             return process.isAlive();
         }
 
-        /** Whether it belongs to a group that was restored beside the first one, until somebody wipes it. */
+        /** Whether it belongs to a group that was restored beside the first one, until it is wiped. */
         boolean isRestored() {
             try {
                 NodeIdentity identity = NodeIdentity.read(disk);
@@ -241,7 +241,7 @@ final class History {
 
         @Override
         public void restore(byte[] snapshot) {
-            // nobody asks for it
+            // never called in the simulation
         }
 
         @Override
@@ -526,9 +526,10 @@ final class History {
         }
     }
 
-    /** Any node takes a write, whether it leads or not. */
+    /** Sends a write to any node, leader or not. */
     private void write(Node node) {
-        String command = "c" + writes++ + (random.nextInt(500) == 0 ? " ".repeat(MemberMessaging.LARGE) : "");
+        String command =
+                "c" + writes++ + (random.nextInt(500) == 0 ? " ".repeat(MemberMessaging.LARGE_REQUEST_BYTES) : "");
         if (!node.isUp() || node.log == null || node.isRestored()) {
             return;
         }
@@ -577,7 +578,7 @@ final class History {
         if (node.log.node() != null && node.firstContact == 0) {
             node.firstContact = contact;
         }
-        // a frozen process receives old messages when it continues
+        // a paused process receives old messages when it resumes
         long checked = Math.max(node.firstContact, node.process.frozenUntil() + ELECTION_TIMEOUT.toNanos());
         Map.Entry<Long, Long> missing = acknowledgedAt.higherEntry(node.applied);
         if (node.firstContact > 0
@@ -599,7 +600,7 @@ final class History {
             return; // the leader has applied it, this node is behind
         }
         LogPosition entry = node.log.node().positionOf(index);
-        // a member list is in force before it is committed, and before this node has it
+        // a member list is in effect before it is committed, and before this node has it
         MemberList newest = nodes.values().stream()
                 .filter(each -> each.isUp() && !each.isRestored() && each.log.node() != null)
                 .map(each -> each.log.node().latestMembers())
@@ -617,7 +618,7 @@ final class History {
                 .filter(GroupMember::voting)
                 .map(GroupMember::id)
                 .toList();
-        // a disk that was replaced in this moment had it
+        // the entry was on a disk that has just been replaced
         long holders = voters.stream()
                 .filter(id -> nodes.get(id).hasLostDisk || nodes.get(id).disk.has(entry))
                 .count();
@@ -691,12 +692,13 @@ final class History {
                 .filter(other -> other.isUp() && other.applied > 0 && members.get(other.id) != null)
                 .filter(other -> members.get(other.id).voting() && !other.isRestored())
                 .forEach(other -> other.hasLostDisk = false);
-        // one member without a vote can get it in this moment
+        // a non-voter may be promoted at this very moment
         return members.values().stream().allMatch(next -> isMinorityLost(node, votersWith(next, members.values())));
     }
 
     /**
-     * Restores a node that is cut off, after the others have acknowledged another write. It runs beside the group until somebody wipes it.
+     * Restores a node that is partitioned, after the others have acknowledged another write. It runs beside the group
+     * until it is wiped.
      */
     private void restore(Node node) {
         if (!node.isUp() || node.applied == 0 || !isReplaceable(node)) {
@@ -764,7 +766,7 @@ final class History {
             MemberChange change = isMember
                     ? new MemberChange.Remove(node.id)
                     : new MemberChange.Add(node.id, "127.0.0.1:" + (int) node.id.charAt(0), "http://" + node.id);
-            // nobody can know that a member fails for good in the moment in which it becomes necessary
+            // a permanent failure cannot be foreseen at the moment when the member becomes necessary for the quorum
             if (isMember && (time.now() < lastWipe + SETTLED || isFounding())) {
                 return;
             }
@@ -794,14 +796,17 @@ final class History {
         }
     }
 
-    /** A node can notice its removal after it was added again. It cannot have got a vote before that. */
+    /** A node can notice its removal after it was added again. It cannot have become a voter before that. */
     private void startRemovedAgain() {
         leading(leader -> leader.members().stream()
                 .filter(member -> !member.voting() && nodes.get(member.id()).wasRemoved)
                 .forEach(member -> startAgain(nodes.get(member.id()))));
     }
 
-    /** Ends all faults. Within ten election timeouts, there must be one leader that commits, and everybody must follow. */
+    /**
+     * Ends all faults. Within ten election timeouts, there must be one leader that commits, and all other members must
+     * follow it.
+     */
     private void heal() {
         event("heal");
         network.connectAll();
@@ -845,7 +850,7 @@ final class History {
         }
     }
 
-    /** A healthy group survives what happens to a minority. */
+    /** A healthy group survives the failure of a minority. */
     private void disturbOnce() {
         List<Node> voters = new ArrayList<>();
         leading(leader -> leader.members().stream()
@@ -863,12 +868,12 @@ final class History {
                 voters.forEach(voter -> voter.process.slowDisk(ELECTION_TIMEOUT.toNanos() * 7 / 10));
                 voters.get(0).process.kill();
                 boolean isWritten = false;
-                // two candidates at a time are more frequent than with fast disks
+                // split votes are more frequent than with fast disks
                 for (int i = 0; i < 10 && !isWritten; i++) {
                     isWritten = commitsWrite();
                 }
                 if (!isWritten) {
-                    violation("slow disks elect nobody: " + state());
+                    violation("no leader is elected with slow disks: " + state());
                 }
             }
             case 5, 6 -> {
@@ -888,7 +893,7 @@ final class History {
                 commitsWrite();
                 time.run(1_000 * MILLISECOND);
                 if (!isCaughtUp()) {
-                    violation("nobody leads who reaches everybody: " + state());
+                    violation("the leader does not reach every member: " + state());
                 }
             }
             case 8 -> {
@@ -898,7 +903,7 @@ final class History {
                 Node leader = voters.get(0);
                 List<CommitOutcome> outcomes = new ArrayList<>();
                 time.runAs(leader.process, () -> leader.log
-                        .append(new byte[3 * MemberMessaging.LARGE], TIMEOUT.multipliedBy(3))
+                        .append(new byte[3 * MemberMessaging.LARGE_REQUEST_BYTES], TIMEOUT.multipliedBy(3))
                         .thenAccept(outcomes::add));
                 time.run(3 * TIMEOUT.toNanos());
                 if (!outcomes.stream().allMatch(Committed.class::isInstance) || outcomes.isEmpty()) {
@@ -956,7 +961,7 @@ final class History {
         nodes.values().forEach(this::write);
         time.run(10 * ELECTION_TIMEOUT.toNanos());
         if (!commitsWrite()) {
-            violation("nobody replaces a leader without a disk: " + state());
+            violation("a leader with a stalled disk is not replaced: " + state());
         }
     }
 
@@ -967,7 +972,7 @@ final class History {
         return report.counts.getOrDefault("acknowledged writes", 0) > before;
     }
 
-    /** Whether every member has everything, and every other configured node knows that it is none. */
+    /** Whether every member has the whole log, and every other configured node knows that it is not a member. */
     private boolean isCaughtUp() {
         Set<String> members = new HashSet<>();
         leading(leader -> leader.members().forEach(member -> members.add(member.id())));

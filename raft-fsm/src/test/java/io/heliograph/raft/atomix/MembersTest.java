@@ -58,7 +58,7 @@ class MembersTest {
             group.start("b");
             group.start("c");
 
-            // c asks b for its vote, and b does not know any more what it acknowledged
+            // c requests b's vote, and b has lost the entries that it acknowledged
             await().during(group.electionTimeout.multipliedBy(6))
                     .atMost(Group.PATIENCE)
                     .until(() -> group.currentLeader().isEmpty()
@@ -147,7 +147,8 @@ class MembersTest {
     }
 
     @Test
-    void when_the_leader_is_missing_in_the_configuration_of_a_new_node_then_it_asks_other_members() throws Exception {
+    void when_the_leader_is_missing_in_the_configuration_of_a_new_node_then_it_queries_other_members()
+            throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("before");
             group.addAddress("d");
@@ -163,7 +164,7 @@ class MembersTest {
         }
     }
 
-    /** It must not take an unknown node for the leader, either: it asks the members that it knows. */
+    /** It must not accept an unknown node as the leader, either: it queries the members that it knows. */
     @Test
     void when_a_node_missed_that_the_leader_became_a_member_then_it_still_follows_the_leader() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
@@ -186,7 +187,7 @@ class MembersTest {
 
     /** Two of three members are up, but one of them was down while the others were replaced. */
     @Test
-    void when_no_member_that_a_node_knows_is_left_then_it_asks_the_configured_ones() throws Exception {
+    void when_no_member_that_a_node_knows_is_left_then_it_queries_the_configured_ones() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("before");
             group.stop("c");
@@ -366,7 +367,7 @@ class MembersTest {
         }
     }
 
-    /** Both have a majority with the third one, which can help only one of them. */
+    /** Each forms a majority with the third node, which may promise to join only one of them. */
     @Test
     void when_two_bootstrapped_nodes_do_not_reach_each_other_then_there_is_one_group() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c")) {
@@ -391,9 +392,9 @@ class MembersTest {
         }
     }
 
-    /** A first node with a lost disk, and without a line to the others, would otherwise acknowledge writes alone. */
+    /** A first node with a lost disk, and partitioned from the others, would otherwise acknowledge writes alone. */
     @Test
-    void when_nobody_responds_to_a_bootstrapped_node_then_it_waits_and_joins_the_group_that_exists() throws Exception {
+    void when_no_peer_responds_to_a_bootstrapped_node_then_it_waits_and_joins_the_group_that_exists() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("acknowledged");
             group.stop("a");
@@ -442,7 +443,8 @@ class MembersTest {
     }
 
     @Test
-    void when_a_group_is_restored_from_old_data_then_the_majority_goes_on_and_both_say_so() throws Exception {
+    void when_a_group_is_restored_from_old_data_then_the_majority_continues_and_both_groups_report_the_conflict()
+            throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("known to all");
             awaitApplied(group, "c", "known to all");
@@ -487,7 +489,7 @@ class MembersTest {
 
     /** Terms and indexes of different groups say nothing about each other. */
     @Test
-    void when_old_data_is_restored_twice_then_the_majority_goes_on() throws Exception {
+    void when_old_data_is_restored_twice_then_the_majority_continues() throws Exception {
         try (Group group = new Group(directory, "a", "b", "c").startAll()) {
             group.append("known to all");
             awaitApplied(group, "c", "known to all");

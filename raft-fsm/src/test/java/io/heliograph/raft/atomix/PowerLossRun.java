@@ -48,7 +48,7 @@ final class PowerLossRun {
         this.work = work;
     }
 
-    /** Arguments: a directory, the seed, how many cuts in each history, how many restarts of the group. */
+    /** Arguments: a directory, the seed, the number of power losses per history, the number of group restarts. */
     public static void main(String[] arguments) throws Exception {
         if (!DiskTrace.isPossible()) {
             throw new IllegalStateException("this JVM's file system is not recorded");

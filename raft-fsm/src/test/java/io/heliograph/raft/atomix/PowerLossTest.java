@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class PowerLossTest {
 
     @Test
-    void when_the_power_fails_at_any_moment_then_no_promise_is_broken() throws Exception {
+    void when_the_power_fails_at_any_moment_then_no_acknowledged_command_is_lost() throws Exception {
         long seed = Long.getLong("powerloss.seed", System.nanoTime());
         Path work = Files.createTempDirectory(memory(), "powerloss");
         Path output = Files.createTempFile("powerloss", ".out");
@@ -63,7 +63,7 @@ class PowerLossTest {
         return command;
     }
 
-    /** Images are written and forced by the thousand: in memory where the machine has a file system for that. */
+    /** Thousands of images are written and fsynced, so use a memory file system if there is one. */
     private static Path memory() {
         Path shared = Path.of("/dev/shm");
         return Files.isWritable(shared) ? shared : Path.of(System.getProperty("java.io.tmpdir"));

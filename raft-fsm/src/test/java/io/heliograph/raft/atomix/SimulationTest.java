@@ -25,10 +25,10 @@ import org.junit.jupiter.api.io.TempDirFactory;
 import org.slf4j.LoggerFactory;
 
 /**
- * Simulates many lives of a group; {@link History} describes one. Runs 10,000 in CI, 50 elsewhere.
+ * Simulates many runs of a group; {@link History} describes one. Runs 10,000 in CI, 50 elsewhere.
  *
- * <p>{@code -Dsimulation.seed=N} repeats one and prints its events, {@code -Dsimulation.first=N} and
- * {@code -Dsimulation.histories=N} run others.
+ * <p>{@code -Dsimulation.seed=N} repeats one and prints its events, {@code -Dsimulation.first=N} and {@code
+ * -Dsimulation.histories=N} run others.
  */
 @Tag("simulation")
 class SimulationTest {
@@ -72,7 +72,7 @@ class SimulationTest {
     }
 
     @Test
-    void when_anything_happens_in_any_order_then_no_promise_is_broken() throws Exception {
+    void when_faults_occur_in_any_order_then_every_invariant_holds() throws Exception {
         LongFunction<String[]> histories = histories();
         Long seed = Long.getLong("simulation.seed");
         if (seed != null) {

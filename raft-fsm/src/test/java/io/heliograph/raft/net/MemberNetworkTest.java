@@ -104,16 +104,16 @@ class MemberNetworkTest {
         assertThat(result(waiting)).containsExactly(7);
     }
 
-    /** Heartbeats would otherwise wait behind it on a slow line. */
+    /** Heartbeats would otherwise wait behind it on a slow link. */
     @Test
     void when_a_request_is_large_then_it_uses_another_connection() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             silent.setSoTimeout((int) Net.PATIENCE.toMillis());
             a.setMembers(Map.of("b", "127.0.0.1:" + silent.getLocalPort()));
 
-            a.send("b", "any", new byte[MemberMessaging.LARGE], Net.TIMEOUT);
+            a.send("b", "any", new byte[MemberMessaging.LARGE_REQUEST_BYTES], Net.TIMEOUT);
             try (Socket first = silent.accept()) {
-                a.send("b", "any", new byte[MemberMessaging.LARGE + 1], Net.TIMEOUT);
+                a.send("b", "any", new byte[MemberMessaging.LARGE_REQUEST_BYTES + 1], Net.TIMEOUT);
                 try (Socket second = silent.accept()) {
                     assertThat(second.getPort()).isNotEqualTo(first.getPort());
                 }

@@ -59,8 +59,8 @@ class MutualTlsTest {
         return ca.issue(directory.resolve(id), new CertificateSpec(id).loopback());
     }
 
-    private MemberNetwork open(String cluster, String id, String listen, @Nullable TlsFiles tls) throws Exception {
-        MemberNetwork network = MemberNetwork.open(cluster, id, listen, Map.of("a", addressA, "b", addressB), tls);
+    private MemberNetwork open(String groupName, String id, String listen, @Nullable TlsFiles tls) throws Exception {
+        MemberNetwork network = MemberNetwork.open(groupName, id, listen, Map.of("a", addressA, "b", addressB), tls);
         opened.push(network);
         Net.serveWho(network, id);
         return network;
@@ -282,25 +282,25 @@ class MutualTlsTest {
     }
 
     @Test
-    void when_a_peer_belongs_to_another_cluster_then_it_is_rejected() throws Exception {
+    void when_a_peer_belongs_to_another_group_then_it_is_rejected() throws Exception {
         open("test", "a", addressA, files("a"));
         MemberNetwork other = open("payments", "b", addressB, files("b"));
 
-        assertFails(other, "a", "it belongs to another cluster, 'payments'");
+        assertFails(other, "a", "it belongs to another group, 'payments'");
 
-        log.awaitLine("Rejected a connection from 127.0.0.1, node 'b'", "it belongs to another cluster, 'payments'");
-        log.awaitLine("No connection to member a", "it rejected this node: it belongs to another cluster");
+        log.awaitLine("Rejected a connection from 127.0.0.1, node 'b'", "it belongs to another group, 'payments'");
+        log.awaitLine("No connection to member a", "it rejected this node: it belongs to another group");
     }
 
     @Test
     void when_a_rejected_node_retries_then_it_connects_at_most_once_a_second() throws Exception {
         open("test", "a", addressA, files("a"));
         MemberNetwork other = open("payments", "b", addressB, files("b"));
-        assertFails(other, "a", "another cluster");
+        assertFails(other, "a", "another group");
 
         long started = System.nanoTime();
         for (int i = 0; i < 1000; i++) {
-            assertFails(other, "a", "another cluster");
+            assertFails(other, "a", "another group");
         }
 
         assertThat(log.all().stream().filter(line -> line.startsWith("Rejected")))
@@ -336,7 +336,7 @@ class MutualTlsTest {
 
             assertThat(peer.isRejected()).isTrue();
         }
-        assertThat(log.awaitLine("it belongs to another cluster, 'x?ERROR forged'"))
+        assertThat(log.awaitLine("it belongs to another group, 'x?ERROR forged'"))
                 .doesNotContain("\n", "\u001b");
     }
 

@@ -56,8 +56,8 @@ final class RawPeer implements AutoCloseable {
         return new RawPeer(context.getSocketFactory().createSocket(InetAddress.getByName(at.host()), at.port()));
     }
 
-    static byte[] hello(String cluster, String id) throws IOException {
-        return frame(1, Handshake.PROTOCOL_VERSION, cluster, id.getBytes(StandardCharsets.UTF_8));
+    static byte[] hello(String groupName, String id) throws IOException {
+        return frame(1, Handshake.PROTOCOL_VERSION, groupName, id.getBytes(StandardCharsets.UTF_8));
     }
 
     static byte[] frame(int kind, long id, String subject, byte[] payload) throws IOException {

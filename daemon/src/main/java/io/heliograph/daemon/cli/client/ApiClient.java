@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.terminal.CliException;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,13 @@ public final class ApiClient {
         return list;
     }
 
+    /** The items of a JSON array as text; empty for a missing node. */
+    public static List<String> strings(JsonNode array) {
+        return StreamSupport.stream(array.spliterator(), false)
+                .map(JsonNode::asText)
+                .toList();
+    }
+
     /** Encodes one path segment or query value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
@@ -88,6 +97,19 @@ public final class ApiClient {
      */
     public JsonNode get(String path, Predicate<JsonNode> isSufficient) {
         return send(new Request("GET", path, "", false, isSufficient)).body();
+    }
+
+    /** Like {@link #get(String)}, but returns a missing node for the status 404. */
+    public JsonNode find(String path) {
+        try {
+            return get(path);
+        } catch (CliException e) {
+            ObjectNode problem = e.response();
+            if (problem == null || problem.path("status").asInt() != 404) {
+                throw e;
+            }
+            return MissingNode.getInstance();
+        }
     }
 
     /** A state-changing GET of the orchestrator-compatible API. */
@@ -139,7 +161,7 @@ public final class ApiClient {
         if (insufficient != null) {
             return insufficient;
         }
-        // a busy machine needs long for its first connection
+        // on a busy machine, the first connection can take longer than the liveness timeout
         Endpoint slow =
                 failure != null && failure.response() == null && candidates.size() > 1 ? firstAlive(candidates) : null;
         if (slow != null) {
@@ -165,7 +187,7 @@ public final class ApiClient {
                         + "; is the server running? Set its address with --endpoint or HELIOGRAPH_ENDPOINTS");
     }
 
-    /** Asks all nodes at the same time, and gives them as long as a request. */
+    /** Checks all nodes in parallel, with the full request timeout. Null if none responds. */
     private @Nullable Endpoint firstAlive(List<Endpoint> candidates) {
         CompletableFuture<@Nullable Endpoint> first = new CompletableFuture<>();
         CompletableFuture<?>[] all = candidates.stream()
@@ -233,7 +255,8 @@ public final class ApiClient {
                     : " does not allow this: ";
             throw new CliException(ExitCodes.REFUSED, endpoint + reason + detail, problem);
         }
-        CliException failure = new CliException(ExitCodes.of(status, detail), detail, problem);
+        CliException failure = new CliException(
+                ExitCodes.of(status, detail), message(detail, strings(body.path("problems"))), problem);
         boolean isRefused = body.path("outcome").asText().equals("refused")
                 || NOT_READY.contains(body.path("title").asText());
         boolean hasNoLeader = status == 500 && NO_LEADER.contains(detail);
@@ -241,6 +264,20 @@ public final class ApiClient {
             throw new TryNextNodeException(failure, true);
         }
         throw failure;
+    }
+
+    /** Several problems become a list. A {@code detail} that repeats them contributes only the text before the first. */
+    private static String message(String detail, List<String> problems) {
+        if (problems.size() < 2) {
+            return problems.stream()
+                    .filter(problem -> !detail.contains(problem))
+                    .findFirst()
+                    .map(problem -> CliException.list(detail, problems))
+                    .orElse(detail);
+        }
+        int first = detail.indexOf(problems.get(0));
+        String heading = (first < 0 ? detail : detail.substring(0, first)).replaceFirst(":\\s*$", "");
+        return CliException.list(heading.isEmpty() ? problems.size() + " problems" : heading, problems);
     }
 
     private static JsonNode json(Endpoint endpoint, RawResponse raw) {

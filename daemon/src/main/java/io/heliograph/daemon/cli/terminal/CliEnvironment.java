@@ -10,16 +10,24 @@ import java.util.Optional;
  * @param variables environment variables
  * @param outIsTerminal whether standard output is a terminal
  * @param errIsTerminal whether standard error is a terminal
+ * @param inIsTerminal whether standard input is a terminal
  */
-public record CliEnvironment(Map<String, String> variables, boolean outIsTerminal, boolean errIsTerminal) {
+public record CliEnvironment(
+        Map<String, String> variables, boolean outIsTerminal, boolean errIsTerminal, boolean inIsTerminal) {
 
-    /** System property set by the start script: lists {@code out} and {@code err} if they are terminals. */
+    /** System property set by the start script: lists {@code in}, {@code out} and {@code err} if they are terminals. */
     static final String TERMINALS = "heliograph.terminals";
 
     /** The environment of this process. */
     public static CliEnvironment ofProcess() {
         String terminals = System.getProperty(TERMINALS, "");
-        return new CliEnvironment(System.getenv(), terminals.contains("out"), terminals.contains("err"));
+        return new CliEnvironment(
+                System.getenv(), terminals.contains("out"), terminals.contains("err"), terminals.contains("in"));
+    }
+
+    /** Whether the operator can see a prompt and answer it. */
+    public boolean isInteractive() {
+        return inIsTerminal && outIsTerminal;
     }
 
     /** The value of a variable; empty when it is unset or blank. */

@@ -1,12 +1,18 @@
 package io.heliograph.daemon.cli.terminal;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.text.SafeText;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Ends a command with an error message of one or more lines, and an exit code. */
 public final class CliException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
+
+    /** Prefix of a list item in a message. */
+    static final String ITEM = "  - ";
 
     private final int exitCode;
     private final transient @Nullable ObjectNode response;
@@ -22,6 +28,13 @@ public final class CliException extends RuntimeException {
         super(message, null, false, false);
         this.exitCode = exitCode;
         this.response = response;
+    }
+
+    /** A message with a heading, and one line per item below it. */
+    public static String list(String heading, List<String> items) {
+        return items.stream()
+                .map(item -> "\n" + ITEM + SafeText.line(item))
+                .collect(Collectors.joining("", heading + ":", ""));
     }
 
     public int exitCode() {

@@ -4,7 +4,11 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.text.SafeText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
 import java.util.List;
 
 /**
@@ -16,6 +20,7 @@ public final class Console {
     private final PrintWriter out;
     private final PrintWriter err;
     private final CliEnvironment environment;
+    private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
     private boolean isJson;
 
     public Console(PrintWriter out, PrintWriter err, CliEnvironment environment) {
@@ -55,6 +60,18 @@ public final class Console {
         err.println("heliograph: " + SafeText.line(line));
     }
 
+    /** Prompts on standard output and reads a line of standard input. End of input, or a read error, means no. */
+    public boolean confirm(String question) {
+        out.print(SafeText.line(question) + " [y/N] ");
+        out.flush();
+        try {
+            String answer = in.readLine();
+            return answer != null && answer.strip().matches("(?i)y|yes");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /** Prints the reason why a command failed. */
     public void printError(CliException failure) {
         List<String> lines = failure.message().lines().toList();
@@ -66,7 +83,7 @@ public final class Console {
                 problem.put("detail", String.join("; ", lines));
             }
             problem.put("exitCode", failure.exitCode());
-            if (lines.size() > 1) {
+            if (lines.size() > 1 && failure.response() == null) {
                 ArrayNode problems = problem.putArray("problems");
                 lines.forEach(problems::add);
             }
@@ -75,6 +92,6 @@ public final class Console {
         }
         boolean isRed = environment.errIsTerminal() && environment.allowsColours();
         String name = isRed ? "\u001b[31mheliograph:\u001b[0m " : "heliograph: ";
-        lines.forEach(line -> err.println(name + SafeText.line(line)));
+        lines.forEach(line -> err.println((line.startsWith(CliException.ITEM) ? "" : name) + SafeText.line(line)));
     }
 }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.heliograph.command.Move;
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -16,11 +16,11 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.moves.MoveExecutor;
-import io.heliograph.daemon.moves.MovePlanner;
+import io.heliograph.daemon.reparent.ReparentExecutor;
+import io.heliograph.daemon.reparent.ReparentPlanner;
 import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.CommandResult;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -30,23 +30,20 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Paths of the orchestrator-compatible API about clusters, masters and recoveries. The replicas of a cluster are known only if
- * this node observes its servers.
+ * this node monitors its servers.
  */
 public final class OrchestratorClustersApi {
 
-    /** A pause ends by itself. */
+    /** Every pause expires, so orchestrator's unlimited {@code disable-global-recoveries} gets the longest one. */
     private static final Duration LONGEST_PAUSE = Duration.ofDays(30);
-
-    private static final Logger LOG = LoggerFactory.getLogger(OrchestratorClustersApi.class);
 
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
     private static final int PAGE_SIZE = 20;
@@ -58,11 +55,11 @@ public final class OrchestratorClustersApi {
     private final WriteHandler handler;
     private final ReplicatedLog log;
     private final Topology topology;
-    private final MoveExecutor moves;
+    private final ReparentExecutor reparents;
 
     public OrchestratorClustersApi(
-            LocalNode node, WriteService writes, WriteHandler handler, Topology topology, MoveExecutor moves) {
-        this.moves = moves;
+            LocalNode node, WriteService writes, WriteHandler handler, Topology topology, ReparentExecutor reparents) {
+        this.reparents = reparents;
         this.topology = topology;
         this.state = node.machine()::state;
         this.caughtUp = node.caughtUp();
@@ -127,7 +124,7 @@ public final class OrchestratorClustersApi {
     }
 
     /**
-     * Waits until this node knows what the leader has committed, so that a client sees its own write on every node. Without a leader,
+     * Waits until this node has applied the leader's commit index, so that a client sees its own write on every node. Without a leader,
      * the response shows this node's state.
      */
     private Router.Handler read(Router.Handler handler) {
@@ -177,16 +174,16 @@ public final class OrchestratorClustersApi {
                 .get(cluster.master().address()));
     }
 
-    /** One page of failovers, newest first. Without an alias in the path, those of all clusters. */
+    /** One page of the history as recoveries, newest first. Without an alias in the path, those of all clusters. */
     private ApiResponse recoveries(ApiRequest request) {
         String alias = request.path("alias");
         long skip = (long) PAGE_SIZE * page(request.path("page"));
-        List<Failover> all = state.get().failovers().all();
+        List<MasterChange> all = state.get().history().all();
         ArrayNode list = Json.array();
         for (int i = all.size() - 1; i >= 0 && list.size() < PAGE_SIZE; i--) {
-            Failover failover = all.get(i);
-            if ((alias.isEmpty() || failover.alias().equals(alias)) && --skip < 0) {
-                list.add(recovery(failover));
+            MasterChange change = all.get(i);
+            if ((alias.isEmpty() || change.alias().equals(alias)) && --skip < 0) {
+                list.add(recovery(change));
             }
         }
         return ApiResponse.json(200, list);
@@ -201,28 +198,28 @@ public final class OrchestratorClustersApi {
         }
     }
 
-    private ObjectNode recovery(Failover failover) {
+    private ObjectNode recovery(MasterChange change) {
         String name = state.get()
                 .clusters()
-                .get(failover.alias())
+                .get(change.alias())
                 .map(OrchestratorClustersApi::name)
                 .orElse("");
-        String time = Instant.ofEpochMilli(failover.decidedAt()).toString();
+        String time = Instant.ofEpochMilli(change.decidedAt()).toString();
         ObjectNode recovery = Json.object()
-                .put("Id", failover.revision().index())
-                .put("UID", Long.toString(failover.revision().value()));
+                .put("Id", change.revision().index())
+                .put("UID", Long.toString(change.revision().value()));
         ObjectNode analysis = recovery.putObject("AnalysisEntry");
-        analysis.set("AnalyzedInstanceKey", OrchestratorInstancesApi.key(failover.from()));
-        analysis.set("ClusterDetails", Json.object().put("ClusterName", name).put("ClusterAlias", failover.alias()));
+        analysis.set("AnalyzedInstanceKey", OrchestratorInstancesApi.key(change.from()));
+        analysis.set("ClusterDetails", Json.object().put("ClusterName", name).put("ClusterAlias", change.alias()));
         analysis.put("Analysis", "DeadMaster");
-        analysis.put("CommandHint", failover.reason());
-        recovery.set("SuccessorKey", OrchestratorInstancesApi.key(failover.to()));
+        analysis.put("CommandHint", change.reason());
+        recovery.set("SuccessorKey", OrchestratorInstancesApi.key(change.to()));
         return recovery.put("SuccessorAlias", "")
                 .put("IsActive", false)
                 .put("IsSuccessful", true)
                 .put("Acknowledged", true)
-                .put("AcknowledgedBy", failover.by())
-                .put("AcknowledgedComment", failover.reason())
+                .put("AcknowledgedBy", change.by())
+                .put("AcknowledgedComment", change.reason())
                 .put("RecoveryStartTimestamp", time)
                 .put("RecoveryEndTimestamp", time);
     }
@@ -262,17 +259,8 @@ public final class OrchestratorClustersApi {
         if (alias.isEmpty()) {
             return OrchestratorResponses.error("set-cluster-alias: no alias given");
         }
-        Optional<String> oldHead = state.get().clusters().find(hint).map(RegisteredCluster::head);
         try {
             WriteOutcome outcome = handler.commit(request, () -> writes.setAlias(hint, alias));
-            if (outcome instanceof WriteOutcome.Committed committed && committed.changed()) {
-                oldHead.ifPresent(head -> LOG.warn(
-                        "Alias changed to {}; the old key {} is no longer updated: switch its readers to the new key,"
-                                + " then run heliograph kv delete {}",
-                        alias,
-                        head,
-                        head));
-            }
             return written(outcome, hint, "Cluster " + hint + " now has alias '" + alias + "'");
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error("set-cluster-alias: " + e.getMessage());
@@ -283,7 +271,7 @@ public final class OrchestratorClustersApi {
         String hint = request.path("hint");
         WriteOutcome outcome = handler.commit(
                 request,
-                () -> writes.forget(state.get()
+                () -> writes.remove(state.get()
                         .clusters()
                         .find(hint)
                         .map(RegisteredCluster::alias)
@@ -291,8 +279,7 @@ public final class OrchestratorClustersApi {
         return written(outcome, hint, "Cluster forgotten: " + hint);
     }
 
-    /** Not supported: hooks forget the dead server after a failover, which can be before its successor is published. */
-    /** Moves a master. orchestrator's form without {@code -auto} leaves the old master without replication; here, it always follows. */
+    /** Runs a switchover. Without {@code -auto}, orchestrator does not start replication on the old master; here, it always replicates. */
     private ApiResponse takeOver(ApiRequest request) {
         String hint = request.path("hint").isEmpty()
                 ? request.path("host") + ":" + request.path("port")
@@ -303,10 +290,11 @@ public final class OrchestratorClustersApi {
         }
         String alias = found.get().alias();
         String designated = request.path("newhost") + ":" + request.path("newport");
-        MovePlanner.Plan plan;
+        ReparentPlanner.Plan plan;
         try {
             HostPort to = designated.equals(":") ? null : HostPort.parse(designated);
-            plan = moves.plan(found.get(), new MovePlanner.Wish(to, false, false, "graceful-master-takeover"));
+            plan = reparents.plan(
+                    found.get(), ReparentPlanner.Request.switchover(to, Set.of(), "graceful-master-takeover"));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
@@ -314,23 +302,23 @@ public final class OrchestratorClustersApi {
             return OrchestratorResponses.error(String.join("; ", plan.problems()));
         }
         WriteOutcome begun = handler.commit(
-                request, () -> moves.begin(alias, plan, request.caller().nameInHistory()));
+                request, () -> reparents.begin(alias, plan, request.caller().nameInHistory()));
         if (!(begun instanceof WriteOutcome.Committed committed)) {
             return OrchestratorResponses.notWritten(begun);
         }
-        Move move = moves.awaitOpening(alias, committed).join();
-        return move == null || move.to().equals(move.from())
-                ? OrchestratorResponses.error(move == null ? "the master did not move in time" : move.reason())
+        Reparent reparent = reparents.awaitPromotion(alias, committed).join();
+        return reparent == null || reparent.to().equals(reparent.from())
+                ? OrchestratorResponses.error(reparent == null ? "the master did not move in time" : reparent.reason())
                 : OrchestratorResponses.envelope(
                         200,
                         "OK",
                         "graceful-master-takeover: successor promoted",
-                        Json.object().set("SuccessorKey", OrchestratorInstancesApi.key(move.to())));
+                        Json.object().set("SuccessorKey", OrchestratorInstancesApi.key(reparent.to())));
     }
 
     private ApiResponse pauseAll(ApiRequest request, Duration time, String message) {
         return written(
-                handler.commit(request, () -> writes.pause("", null, time)),
+                handler.commit(request, () -> writes.pause("", null, time, "")),
                 TextNode.valueOf(time.isZero() ? "enabled" : "disabled"),
                 message);
     }
@@ -347,8 +335,8 @@ public final class OrchestratorClustersApi {
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
-        List<String> clusters = state.get().clusters().watched().stream()
-                .filter(cluster -> cluster.watch().orElseThrow().servers().contains(server))
+        List<String> clusters = state.get().clusters().monitored().stream()
+                .filter(cluster -> cluster.monitoring().orElseThrow().servers().contains(server))
                 .map(RegisteredCluster::alias)
                 .toList();
         if (time == null || clusters.isEmpty()) {
@@ -358,13 +346,14 @@ public final class OrchestratorClustersApi {
         ApiResponse last = OrchestratorResponses.error("");
         for (String alias : clusters) {
             last = written(
-                    handler.commit(request, () -> writes.pause(alias, server, time)),
+                    handler.commit(request, () -> writes.pause(alias, server, time, "")),
                     OrchestratorInstancesApi.key(server),
                     name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
         }
         return last;
     }
 
+    /** Always an error: hooks forget the dead master after a failover, possibly before the new one is published. */
     private ApiResponse forgetServer(ApiRequest request) {
         String server = request.path("host") + ":" + request.path("port");
         return OrchestratorResponses.error(state.get()

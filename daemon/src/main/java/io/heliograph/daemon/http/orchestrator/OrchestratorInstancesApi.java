@@ -9,13 +9,13 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.topology.Candidates;
+import io.heliograph.daemon.topology.Candidates.Candidate;
 import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.Observation;
-import io.heliograph.daemon.topology.Successors;
-import io.heliograph.daemon.topology.Successors.Successor;
+import io.heliograph.daemon.topology.ProbeResult;
 import io.heliograph.daemon.topology.Topology;
 import io.heliograph.daemon.topology.TopologyMonitor;
-import io.heliograph.db.Server.Source;
+import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -30,27 +30,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database servers under {@code /api}, for monitoring and scripts that ask orchestrator. Each node answers from what it has observed
- * itself.
+ * The database servers under {@code /api}, for monitoring tools and scripts written for orchestrator. Each node responds from its
+ * own probes.
  */
 public final class OrchestratorInstancesApi {
 
-    /** What orchestrator calls the conditions of a master. */
+    /** orchestrator's analysis code for each condition of a master. */
     private static final Map<Condition, String> ANALYSES = Map.of(
-            Condition.MASTER_GONE, "DeadMaster",
-            Condition.WRITABLE_WITHOUT_DATA, "DeadMaster",
-            Condition.MASTER_OUT_OF_SIGHT, "UnreachableMaster",
-            Condition.MASTER_UNCLEAR, "UnreachableMaster",
+            Condition.DEAD_MASTER, "DeadMaster",
+            Condition.STALE_WRITABLE_SERVER, "DeadMaster",
+            Condition.UNREACHABLE_MASTER, "UnreachableMaster",
+            Condition.MASTER_PROBE_FAILED, "UnreachableMaster",
             Condition.NO_REPLICA, "AllMasterReplicasNotReplicating",
-            Condition.WRITES_WAIT, "LockedSemiSyncMaster");
+            Condition.WRITES_BLOCKED, "LockedSemiSyncMaster");
 
-    /** What orchestrator calls the conditions of a replica. */
+    /** orchestrator's problem name for each condition of a replica. */
     private static final Map<Condition, String> PROBLEMS = Map.of(
-            Condition.REPLICA_GONE, "last_check_invalid",
-            Condition.REPLICA_UNCLEAR, "last_check_invalid",
-            Condition.REPLICA_STOPPED, "not_replicating",
-            Condition.REPLICA_LATE, "replication_lag",
-            Condition.REPLICA_DIFFERS, "errant_gtid");
+            Condition.DEAD_REPLICA, "last_check_invalid",
+            Condition.REPLICA_PROBE_FAILED, "last_check_invalid",
+            Condition.REPLICATION_STOPPED, "not_replicating",
+            Condition.REPLICA_LAGGING, "replication_lag",
+            Condition.ERRANT_TRANSACTIONS, "errant_gtid");
 
     private final Supplier<ReplicatedState> state;
     private final Topology topology;
@@ -93,10 +93,10 @@ public final class OrchestratorInstancesApi {
         return clusterOf(hint).map(response::respond).orElseGet(() -> OrchestratorResponses.unknownCluster(hint));
     }
 
-    /** By alias, master, or any observed server. */
+    /** By alias, master, or any monitored server. */
     private Optional<RegisteredCluster> clusterOf(String hint) {
-        return state.get().clusters().find(hint).or(() -> state.get().clusters().watched().stream()
-                .filter(cluster -> cluster.watch().orElseThrow().servers().stream()
+        return state.get().clusters().find(hint).or(() -> state.get().clusters().monitored().stream()
+                .filter(cluster -> cluster.monitoring().orElseThrow().servers().stream()
                         .anyMatch(server -> server.toString().equals(hint)))
                 .findFirst());
     }
@@ -155,31 +155,31 @@ public final class OrchestratorInstancesApi {
                 .orElseGet(() -> OrchestratorResponses.error("Cannot read instance: " + name));
     }
 
-    /** The servers of a cluster, the master first. A cluster that is not observed has only its master. */
+    /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
     static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, Topology topology) {
         HostPort master = cluster.master().address();
-        Map<HostPort, Observation> observed = topology.observer().report(cluster.alias());
-        Successors successors = cluster.watch().isEmpty()
-                ? new Successors(List.of(), List.of())
-                : TopologyMonitor.successors(cluster, List.of(observed));
+        Map<HostPort, ProbeResult> probes = topology.prober().report(cluster.alias());
+        Candidates candidates = cluster.monitoring().isEmpty()
+                ? new Candidates(List.of(), List.of())
+                : TopologyMonitor.candidates(cluster, List.of(probes));
         Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
-        List<HostPort> names = new ArrayList<>(observed.keySet());
+        List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
         names.add(0, master);
         for (HostPort server : names) {
             Condition condition =
-                    successors.get(server).map(Successor::condition).orElse(Condition.NONE);
-            servers.put(server, instance(cluster, server, observed.get(server), condition));
+                    candidates.get(server).map(Candidate::condition).orElse(Condition.NONE);
+            servers.put(server, instance(cluster, server, probes.get(server), condition));
         }
         return servers;
     }
 
     /**
-     * @param observed null if the server is not observed
+     * @param probe the last probe; null if this node does not monitor the server
      */
     private static ObjectNode instance(
-            RegisteredCluster cluster, HostPort server, @Nullable Observation observed, Condition condition) {
-        HostPort source = observed == null || Observation.UNKNOWN.equals(observed.source()) ? null : observed.source();
+            RegisteredCluster cluster, HostPort server, @Nullable ProbeResult probe, Condition condition) {
+        HostPort source = probe == null || ProbeResult.UNKNOWN.equals(probe.source()) ? null : probe.source();
         ObjectNode instance = Json.object();
         instance.set("Key", key(server));
         instance.put("InstanceAlias", "");
@@ -187,32 +187,32 @@ public final class OrchestratorInstancesApi {
                 "MasterKey", source == null ? Json.object().put("Hostname", "").put("Port", 0) : key(source));
         instance.put("ClusterName", cluster.master().address().toString())
                 .put("SuggestedClusterAlias", cluster.alias())
-                .put("ReadOnly", observed != null && observed.isSeen() && !observed.writable());
-        if (observed == null) {
+                .put("ReadOnly", probe != null && probe.isReachable() && !probe.writable());
+        if (probe == null) {
             return instance;
         }
-        Source from = observed.server().sources().stream().findFirst().orElse(null);
-        boolean isReceiving = from != null && from.isStarted() && observed.isConnected();
+        Source from = probe.server().sources().stream().findFirst().orElse(null);
+        boolean isReceiving = from != null && from.isStarted() && probe.isConnected();
         boolean isApplying = from != null && from.isApplying();
         boolean hasIoError = from != null && !isReceiving;
         String error = from == null ? "" : from.error();
-        instance.put("IsLastCheckValid", observed.isSeen())
-                .put("Version", observed.server().version())
+        instance.put("IsLastCheckValid", probe.isReachable())
+                .put("Version", probe.server().version())
                 .put("ReplicationIOThreadRuning", isReceiving)
                 .put("ReplicationSQLThreadRuning", isApplying)
                 .put("ReplicationIOThreadState", from == null ? -1 : isReceiving ? 1 : 0)
                 .put("ReplicationSQLThreadState", from == null ? -1 : isApplying ? 1 : 0)
                 .put("LastIOError", hasIoError ? error : "")
                 .put("LastSQLError", hasIoError ? "" : error);
-        int lag = observed.server().lagSeconds();
+        int lag = probe.server().lagSeconds();
         for (String name : List.of("SecondsBehindMaster", "SlaveLagSeconds", "ReplicationLagSeconds")) {
             instance.set(name, number(Math.max(lag, 0), lag >= 0));
         }
-        instance.set("SecondsSinceLastSeen", number(observed.ageMillis() / 1000, observed.isSeen()));
-        long until = cluster.wishes().pausedUntil(server);
+        instance.set("SecondsSinceLastSeen", number(probe.ageMillis() / 1000, probe.isReachable()));
+        long until = cluster.restrictions().pausedUntil(server);
         instance.put("IsDowntimed", until > System.currentTimeMillis());
         ArrayNode problems = instance.putArray("Problems");
-        boolean isDeadMaster = server.equals(cluster.master().address()) && !observed.isSeen();
+        boolean isDeadMaster = server.equals(cluster.master().address()) && !probe.isReachable();
         Optional.ofNullable(isDeadMaster ? "last_check_invalid" : PROBLEMS.get(condition))
                 .ifPresent(problems::add);
         return instance;
@@ -231,7 +231,7 @@ public final class OrchestratorInstancesApi {
      */
     private ApiResponse analysis(String hint) {
         ArrayNode list = Json.array();
-        for (RegisteredCluster cluster : state.get().clusters().watched()) {
+        for (RegisteredCluster cluster : state.get().clusters().monitored()) {
             TopologyMonitor.Status status =
                     topology.monitor().status(cluster.alias()).orElse(null);
             String analysis = status == null ? null : ANALYSES.get(status.condition());
@@ -254,7 +254,7 @@ public final class OrchestratorInstancesApi {
                     .put("Description", status.message())
                     .put(
                             "CountReplicas",
-                            cluster.watch().orElseThrow().servers().size() - 1)
+                            cluster.monitoring().orElseThrow().servers().size() - 1)
                     .putArray("StructureAnalysis");
         }
         return OrchestratorResponses.envelope(200, "OK", "Analysis", list);

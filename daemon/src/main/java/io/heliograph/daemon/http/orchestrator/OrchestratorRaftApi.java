@@ -41,7 +41,7 @@ public final class OrchestratorRaftApi {
     private static final Duration LEADER_CHECK_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration PEER_CHECK_TIMEOUT = Duration.ofMillis(500);
-    /** Load balancers check often; the other members are asked at most once in this time. */
+    /** Load balancers check often; the other members are pinged at most once in this time. */
     private static final long REACHABLE_MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private record ReachableMembers(List<GroupMember> members, long atNanos) {}
@@ -50,7 +50,7 @@ public final class OrchestratorRaftApi {
     private final String self;
     private final ReplicatedLog log;
     private final MembersApi members;
-    /** Asks for nothing: an answer of any version shows that the member responds. */
+    /** An empty query: a response from any version shows that the member is reachable. */
     private final GroupQuery<String, String> ping;
 
     private volatile @Nullable ReachableMembers reachable;
@@ -142,7 +142,7 @@ public final class OrchestratorRaftApi {
         if (last != null && System.nanoTime() - last.atNanos < REACHABLE_MAX_AGE_NANOS) {
             return CompletableFuture.completedFuture(last.members);
         }
-        return ping.askAll("", PEER_CHECK_TIMEOUT).thenApply(results -> {
+        return ping.broadcast("", PEER_CHECK_TIMEOUT).thenApply(results -> {
             List<GroupMember> responding = results.entrySet().stream()
                     .filter(result -> result.getValue().isPresent())
                     .map(Map.Entry::getKey)

@@ -68,6 +68,7 @@ public final class ApiRequest {
         return pathValues.getOrDefault(name, "");
     }
 
+    /** The decoded value of a query parameter; empty if it is absent. */
     public Optional<String> query(String name) {
         return Optional.ofNullable(query.getValue(name));
     }
@@ -89,7 +90,7 @@ public final class ApiRequest {
         outcome = result;
     }
 
-    /** Null when the request asked for no write. */
+    /** Null when the request attempted no write. */
     @Nullable
     WriteOutcome outcome() {
         return outcome;

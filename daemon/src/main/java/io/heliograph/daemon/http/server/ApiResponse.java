@@ -22,7 +22,7 @@ public record ApiResponse(
     public static final String JSON = "application/json; charset=UTF-8";
     public static final String PROBLEM = "application/problem+json";
 
-    /** Characters after which a part of a long list ends. */
+    /** Size in characters of one chunk of a streamed list. */
     private static final int CHUNK = 64 * 1024;
 
     public ApiResponse(int status, String contentType, String body, Map<String, String> headers) {
@@ -34,7 +34,7 @@ public record ApiResponse(
     }
 
     /**
-     * A list of any length, of which only a part is in memory.
+     * Streams a list of any length; only one chunk is in memory at a time.
      *
      * @param format must not block
      */

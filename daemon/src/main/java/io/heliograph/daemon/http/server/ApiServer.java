@@ -24,9 +24,9 @@ public final class ApiServer implements AutoCloseable {
     private static final int MAX_THREADS = 64;
     private static final int MAX_HEADER_BYTES = 16 * 1024;
     private static final int MAX_CONNECTIONS = 1_024;
-    /** For connections without a pending request. */
+    /** Idle timeout of connections without a pending request. */
     private static final long IDLE_MILLIS = 30_000;
-    /** The same while {@link #MAX_CONNECTIONS} are open. */
+    /** Idle timeout while {@link #MAX_CONNECTIONS} are open. */
     private static final long IDLE_MILLIS_WHEN_FULL = 2_000;
 
     private static final int BACKLOG = 256;

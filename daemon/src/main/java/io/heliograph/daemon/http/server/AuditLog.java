@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The logger {@code io.heliograph.audit}: one line for each request to change state, rejected ones included, and for each
- * rejected login. The values are also key-value pairs of the log event. Bodies, queries and headers are left out because they can
- * hold secrets.
+ * The logger {@code io.heliograph.audit}: one line for each request to change state, rejected ones included, and for
+ * each rejected login. The values are also key-value pairs of the log event. Bodies, queries and headers are left out
+ * because they can hold secrets.
  */
 public final class AuditLog {
 
@@ -25,18 +25,18 @@ public final class AuditLog {
         String method = request.getMethod();
         String address = Request.getRemoteAddr(request);
         String name = caller == null ? Caller.ANONYMOUS : printable(caller.name());
-        String door = caller == null ? "refused" : printable(caller.method());
+        String authentication = caller == null ? "refused" : printable(caller.method());
         String path = printable(request.getHttpURI().getPath());
         LOG.atInfo()
                 .addKeyValue("method", method)
                 .addKeyValue("path", path)
                 .addKeyValue("caller", name)
-                .addKeyValue("door", door)
+                .addKeyValue("authentication", authentication)
                 .addKeyValue("address", address)
                 .addKeyValue("status", status)
                 .addKeyValue("outcome", outcome.word())
                 .addKeyValue("revision", outcome.revision())
-                .log("{} {} by {} ({}) from {}: {} {}", method, path, name, door, address, status, outcome);
+                .log("{} {} by {} ({}) from {}: {} {}", method, path, name, authentication, address, status, outcome);
     }
 
     /** Logs a change requested by a signal. The kernel does not tell who sent it. */
@@ -45,7 +45,7 @@ public final class AuditLog {
         LOG.atInfo()
                 .addKeyValue("method", signal)
                 .addKeyValue("caller", Caller.ANONYMOUS)
-                .addKeyValue("door", "signal")
+                .addKeyValue("authentication", "signal")
                 .addKeyValue("outcome", outcome)
                 .log("{} (signal): {}", signal, outcome);
     }

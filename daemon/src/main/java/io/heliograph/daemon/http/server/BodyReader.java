@@ -18,7 +18,7 @@ import org.eclipse.jetty.server.Request;
  */
 final class BodyReader {
 
-    /** From the first byte to the last. */
+    /** Timeout for a whole body, from its first byte to the last. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(20);
 
     /**
@@ -125,7 +125,8 @@ final class BodyReader {
             }
             reserved.addAndGet(length);
             if (completed.isDone()) {
-                releaseMemory(); // the timeout came first: its callback has run already and released less
+                // the timeout fired first, and its callback did not release this chunk
+                releaseMemory();
             }
             return true;
         }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.server;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.kv.ErrorMessages;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
@@ -14,17 +15,30 @@ public final class HttpProblem extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final ProblemKind kind;
+    private final transient List<String> problems;
     private final transient Map<String, String> headers;
 
     /**
      * @param detail what happened, one line
      */
     public HttpProblem(ProblemKind kind, String detail) {
-        this(kind, detail, Map.of());
+        this(kind, detail, Map.of(), List.of());
+    }
+
+    /**
+     * @param problems the causes, one line each, for the member {@code problems}
+     */
+    public HttpProblem(ProblemKind kind, String detail, List<String> problems) {
+        this(kind, detail, Map.of(), problems);
     }
 
     HttpProblem(ProblemKind kind, String detail, Map<String, String> headers) {
+        this(kind, detail, headers, List.of());
+    }
+
+    private HttpProblem(ProblemKind kind, String detail, Map<String, String> headers, List<String> problems) {
         super(detail, null, false, false);
+        this.problems = problems;
         this.kind = kind;
         this.headers = headers;
     }
@@ -43,9 +57,10 @@ public final class HttpProblem extends RuntimeException {
     }
 
     /**
-     * Turns a failed check into a response with 400.
+     * Returns the supplied value.
      *
-     * @param prefix begins the message
+     * @param prefix prefix of the error message
+     * @throws HttpProblem 400 if the supplier throws an {@link IllegalArgumentException}
      */
     public static <T> T valid(String prefix, Supplier<T> value) {
         try {
@@ -56,7 +71,9 @@ public final class HttpProblem extends RuntimeException {
     }
 
     ApiResponse response() {
-        ApiResponse problem = kind.response(String.valueOf(getMessage()));
+        ApiResponse problem = kind.response(
+                String.valueOf(getMessage()),
+                problems.isEmpty() ? Json.object() : Json.object().set("problems", Json.array(problems)));
         return new ApiResponse(problem.status(), problem.contentType(), problem.body(), headers);
     }
 }

@@ -88,7 +88,7 @@ public final class Json {
         return object;
     }
 
-    /** Removes what names Jackson's classes and settings from its message, and keeps line and column. */
+    /** Removes Jackson's class and feature names from its message; keeps line and column. */
     private static String withoutSource(String message) {
         return message.replaceAll("\\[Source: .*?; (line: [0-9]+, column: [0-9]+)]", "$1")
                 .replaceAll(" \\(bound as `.*|: enable `.*", "");
@@ -112,9 +112,9 @@ public final class Json {
     }
 
     /**
-     * An optional list of texts; empty when it is absent.
+     * An optional list of strings; empty when it is absent.
      *
-     * @throws HttpProblem 400 when it is not a list, or is empty: a client may have meant to name something
+     * @throws HttpProblem 400 when it is not a list, or is empty: an empty list is probably a client's mistake
      */
     public static List<String> texts(ObjectNode body, String field) {
         JsonNode value = body.path(field);

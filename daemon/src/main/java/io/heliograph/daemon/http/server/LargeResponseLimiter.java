@@ -16,7 +16,7 @@ final class LargeResponseLimiter {
 
     /** Responses that are built at the same time. */
     static final int MAX_BUILDING = 2;
-    /** Requests that wait until theirs is built. Each holds a thread. */
+    /** Requests that may wait for their turn to build a response. Each holds a thread. */
     static final int MAX_WAITING = 16;
     /** Shorter responses are not counted. */
     static final int LARGE_BYTES = 64 * 1024;

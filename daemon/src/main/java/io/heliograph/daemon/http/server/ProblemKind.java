@@ -5,7 +5,7 @@ import java.util.Locale;
 
 /**
  * Kinds of problem details (RFC 9457). {@code next} tells the client what to do and is the same for every response of a
- * kind; {@code detail} describes the single case. {@code docs/errors.md} lists the same kinds.
+ * kind; {@code detail} describes the single case. {@code docs/reference/errors.md} lists the same kinds.
  */
 public enum ProblemKind {
     BAD_REQUEST(400, "Bad request", "Fix the request. GET /v1/openapi.yaml describes the API."),
@@ -35,7 +35,7 @@ public enum ProblemKind {
     NOT_PUBLISHED(
             409,
             "Not published",
-            "If the server is the master all the same, name it yourself: heliograph failover ALIAS HOST:PORT."),
+            "If the server really is the master, publish it manually: heliograph publish ALIAS HOST:PORT."),
     NOT_JSON(415, "Unsupported media type", "Nothing was changed. Send JSON with Content-Type: application/json."),
     TOO_LARGE(413, "Too large", "Nothing was changed. Send less data, or several requests."),
     NOT_HTTP(400, "Bad request", "Send HTTP/1.1 with a shorter path or fewer headers."),

@@ -34,7 +34,7 @@ final class RequestAuthorizer {
     }
 
     /**
-     * Finds out who calls, then checks that the route allows it.
+     * Authenticates the caller, then authorizes it for the route.
      *
      * @throws HttpProblem 401, 403 or 429 when the request is rejected
      */
@@ -150,7 +150,10 @@ final class RequestAuthorizer {
         };
     }
 
-    /** Basic makes browsers ask for a password. Under {@code /v1} that would cover the web page's own token dialog. */
+    /**
+     * The {@code WWW-Authenticate} challenge. Basic makes browsers prompt for a password, which under {@code /v1} would
+     * hide the web page's own token dialog.
+     */
     private static String challenge(String path) {
         return (path.startsWith("/v1/") ? "Bearer" : "Basic") + " realm=\"heliograph\"";
     }

@@ -45,10 +45,10 @@ public final class RequestDispatcher extends Handler.Abstract {
     /** Query parameters of writes under {@code /v1}. */
     private static final Set<String> WRITE_PARAMETERS = Set.of("wait", "timeout", "deleteKeys");
 
-    /** Threads for requests to change state, which wait for a commit. Checks and reads have others, and so always find one. */
+    /** Threads for writes, which block until the commit. A separate pool, so that reads cannot starve. */
     private static final int WRITERS = 64;
 
-    /** A client that got no response may have called another node meanwhile: its old request must not begin then. */
+    /** Longest wait for a thread. A request must not start after its client may have retried on another node. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
     /** Bytes of the bodies of requests that wait for a thread. */
@@ -56,15 +56,15 @@ public final class RequestDispatcher extends Handler.Abstract {
 
     private final AtomicInteger pending = new AtomicInteger();
     private final AtomicInteger waitingBytes = new AtomicInteger();
-    /** For requests that ask database servers: they must not keep others from changing a master. */
+    /** Threads for requests that query database servers, so that these cannot delay a change of master. */
     private final ExecutorService slow = Executors.newCachedThreadPool(new DefaultThreadFactory("servers", true));
-    /** Callers and clusters whose servers they ask. Nobody keeps others from that. */
+    /** Caller and cluster of each such request in progress; one caller cannot block another. */
     private final Set<String> busy = ConcurrentHashMap.newKeySet();
 
     private final ExecutorService writers =
             Executors.newFixedThreadPool(WRITERS, new DefaultThreadFactory("writer", true));
-    /** Limits the audit lines that anybody can cause. So many would hide the others, or make the system's log drop them. */
-    private final AddressLimiter strangersLines = new AddressLimiter(InstantSource.system());
+    /** Limits audit lines of unauthenticated clients: a flood would bury other lines, or overflow the system log. */
+    private final AddressLimiter anonymousAuditLimiter = new AddressLimiter(InstantSource.system());
 
     private final RequestAuthorizer authorizer;
     private final BodyReader bodies;
@@ -232,7 +232,7 @@ public final class RequestDispatcher extends Handler.Abstract {
 
     private CompletableFuture<ApiResponse> write(Router.Handler handler, ApiRequest request) {
         if (handler instanceof Router.SlowHandler) {
-            return askServers(handler, request);
+            return callSlowHandler(handler, request);
         }
         long received = System.nanoTime();
         int length = request.length();
@@ -253,20 +253,21 @@ public final class RequestDispatcher extends Handler.Abstract {
                 .thenCompose(response -> response);
     }
 
-    private CompletableFuture<ApiResponse> askServers(Router.Handler handler, ApiRequest request) {
+    private CompletableFuture<ApiResponse> callSlowHandler(Router.Handler handler, ApiRequest request) {
         String cluster =
                 request.path("alias") + request.path("hint") + request.path("host") + " " + request.path("port");
         String key = request.caller().name() + " " + cluster;
         if (!cluster.isBlank() && !busy.add(key)) {
             throw new HttpProblem(
-                    ProblemKind.NOT_AVAILABLE, "another request of yours asks the servers of this cluster; try again");
+                    ProblemKind.NOT_AVAILABLE,
+                    "another of your requests is still querying the servers of this cluster; try again");
         }
         return CompletableFuture.supplyAsync(() -> handler.begin(request), slow)
                 .whenComplete((response, failure) -> busy.remove(key))
                 .thenCompose(response -> response);
     }
 
-    /** A token for some clusters changes only what names one of them in the path, so that new paths are closed to it. */
+    /** A token restricted to some clusters may only use paths that name one, so new paths are denied by default. */
     private static void checkCluster(Caller caller, Map<String, String> path) {
         if (!caller.mayChange(path.getOrDefault("alias", ":"))) {
             throw new HttpProblem(
@@ -275,7 +276,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         }
     }
 
-    /** A page of another site can send other types without asking this node first. */
+    /** Requires JSON: a page of another site can send form and plain-text bodies without a CORS preflight. */
     private static void checkType(Request request, byte[] body) {
         String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
         if (body.length > 0 && (type == null || !type.startsWith("application/json"))) {
@@ -293,7 +294,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         RequestOutcome outcome = RequestOutcome.of(response, received == null ? null : received.outcome());
         Caller caller = received == null ? RequestAuthorizer.callerOf(request).orElse(null) : received.caller();
         if (caller != null
-                || strangersLines.begin(Request.getRemoteAddr(request)).isZero()) {
+                || anonymousAuditLimiter.begin(Request.getRemoteAddr(request)).isZero()) {
             AuditLog.log(request, caller, response.status(), outcome);
         }
         return response.withHeader(RequestOutcome.HEADER, outcome.toString());
@@ -340,7 +341,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         send(sent, body, response, Callback.from(release.get(), callback));
     }
 
-    /** Creates each part when the one before is sent. */
+    /** Creates each chunk after the previous one has been sent. */
     private void sendParts(
             Request request, ApiResponse sent, Iterator<String> parts, Response response, Callback callback) {
         putHeaders(sent, response);

@@ -14,7 +14,7 @@ public record RouteAccess(@Nullable Role role, boolean changes, int maxBodyBytes
 
     private static final int MAX_BODY_BYTES = 1024 * 1024;
 
-    /** Without bodies: they could use up the memory for those of callers with a credential. */
+    /** No authentication, and no body: anonymous clients could otherwise exhaust the memory for request bodies. */
     public static final RouteAccess OPEN = new RouteAccess(null, false, 0);
 
     static final RouteAccess READ = new RouteAccess(Role.READ, false, MAX_BODY_BYTES);

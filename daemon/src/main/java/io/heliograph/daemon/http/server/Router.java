@@ -40,7 +40,10 @@ public final class Router {
         }
     }
 
-    /** Asks database servers, which can take seconds. Has threads of its own, and runs once at a time for each caller and cluster. */
+    /**
+     * Handles a request that queries database servers, which can take seconds. Runs on a separate pool, with at most
+     * one request per caller and cluster at a time.
+     */
     public interface SlowHandler extends AsyncHandler {}
 
     /** Responds with a stream without a fixed end; must not block. */
@@ -75,6 +78,7 @@ public final class Router {
 
     private final List<Route> routes = new ArrayList<>();
 
+    /** Adds a route that requires the role {@code read} for GET, and {@code write} for other methods. */
     public Router add(String method, String pattern, Handler handler) {
         return add(method, pattern, RouteAccess.defaultFor(method), handler);
     }

@@ -19,9 +19,9 @@ import org.eclipse.jetty.util.thread.Scheduler;
 final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Listener {
 
     private static final long CHECK_MILLIS = 500;
-    /** Time that a client has for each byte of a response, in addition to the timeout for a head. */
+    /** Time allowed for each byte of a response, in addition to the timeout for a head. */
     private static final double MILLIS_PER_BYTE = 1 / 16.0;
-    /** The same while other responses are rejected because unsent ones take all the memory. */
+    /** The time allowed per byte while other responses are rejected because unsent ones take all the memory. */
     private static final double MILLIS_PER_BYTE_UNDER_PRESSURE = 1 / 1024.0;
 
     private static final long NOT_STARTED = -1;

@@ -27,7 +27,7 @@ import java.util.concurrent.Semaphore;
 /** {@code /v1/kv}: the published keys, and plain entries. */
 public final class EntriesApi {
 
-    /** Plain entries may use one part in this many of the memory. */
+    /** The desired state may use the maximum heap size divided by this. */
     private static final int MEMORY_PARTS = 20;
 
     private static final int MAX_STORE_READS = 3;

@@ -22,8 +22,7 @@ import java.util.Map;
 
 /**
  * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it above a
- * store's epoch ends the fencing by revisions of an earlier group. {@code /v1/stores/{store}/adopt}: takes ownership of a
- * store of another cluster.
+ * store's epoch ends the fencing by revisions of an earlier group. {@code /v1/stores/{store}/adopt}: takes ownership of a store of another group.
  */
 public final class EpochApi {
 
@@ -58,7 +57,7 @@ public final class EpochApi {
                     200,
                     Json.object()
                             .put("store", store)
-                            .put("owner", node.configuration().cluster()));
+                            .put("owner", node.configuration().group()));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         }
@@ -68,7 +67,7 @@ public final class EpochApi {
     private ApiResponse show(ApiRequest request) {
         Duration timeout = request.query("timeout").map(WaitOptions::timeout).orElse(DEFAULT_TIMEOUT);
         ObjectNode body = Json.object()
-                .put("cluster", node.configuration().cluster())
+                .put("group", node.configuration().group())
                 .put("epoch", node.machine().state().epoch());
         if (request.query("everywhere").filter("true"::equals).isEmpty()) {
             body.set("stores", json(epochs.read(timeout)));

@@ -16,7 +16,7 @@ import org.eclipse.jetty.util.Callback;
  */
 final class EventStream {
 
-    /** For each stream; with the most streams, all slow, the queues stay small compared to a small heap. */
+    /** Per stream. Small enough that the maximum number of stalled streams fits into a small heap. */
     private static final int MAX_QUEUED_BYTES = 128 * 1024;
 
     private final Response response;

@@ -8,7 +8,7 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.fsm.Failover;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.raft.RaftStatus;
@@ -177,12 +177,12 @@ public final class EventsApi implements AutoCloseable {
         for (RegisteredCluster cluster : machine.state().clusters().all()) {
             current.put(cluster.alias(), cluster.master().address().toString());
         }
-        Map<String, Failover> latestFailovers = new HashMap<>();
-        machine.state().failovers().all().forEach(failover -> latestFailovers.put(failover.alias(), failover));
+        Map<String, MasterChange> latestChanges = new HashMap<>();
+        machine.state().history().all().forEach(change -> latestChanges.put(change.alias(), change));
         current.forEach((alias, master) -> {
             String previous = masters.get(alias);
             if (!master.equals(previous)) {
-                event(send, "master", master(alias, previous, master, latestFailovers.get(alias)));
+                event(send, "master", master(alias, previous, master, latestChanges.get(alias)));
             }
         });
         masters.forEach((alias, master) -> {
@@ -194,13 +194,14 @@ public final class EventsApi implements AutoCloseable {
     }
 
     private static ObjectNode master(
-            String alias, @Nullable String from, @Nullable String to, @Nullable Failover failover) {
+            String alias, @Nullable String from, @Nullable String to, @Nullable MasterChange change) {
         ObjectNode event = Json.object().put("cluster", alias).put("from", from).put("to", to);
-        if (failover != null && failover.to().toString().equals(to)) {
-            event.put("reason", failover.reason())
-                    .put("by", failover.by())
-                    .put("revision", failover.revision().value())
-                    .put("time", Instant.ofEpochMilli(failover.decidedAt()).toString());
+        if (change != null && change.to().toString().equals(to)) {
+            event.put("kind", change.kind().text())
+                    .put("reason", change.reason())
+                    .put("by", change.by())
+                    .put("revision", change.revision().value())
+                    .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
         }
         return event;
     }

@@ -20,20 +20,19 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * The worst thing that is true now, for people who look for two seconds. The web page, {@code heliograph status} and monitoring show
- * the same one.
+ * A one-line summary of the most severe current problem. The web page, {@code heliograph status} and its monitoring check all show it.
  *
- * @param worst what to do first; names all clusters, nodes or stores with this problem. Without a problem, the good news
+ * @param worst the most severe kind of problem, with the clusters, nodes or stores that have it; a summary if there is no problem
  * @param others the other kinds of problems, in short; empty if there are none
  * @param problems each one, the worst first
  */
 record Headline(Statement worst, String others, List<Statement> problems) {
 
-    /** A store that lags longer leads applications to old masters. */
+    /** Delivery lag above which a store is critical, because it may serve a stale master. */
     private static final double OUTDATED_SECONDS = 30;
 
     private static final double BEHIND_SECONDS = 10;
-    /** Names in one sentence. */
+    /** Maximum number of names that one statement lists. */
     private static final int MAX_NAMES = 3;
 
     private static final Comparator<Problem> WORST_FIRST =
@@ -42,7 +41,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     /**
      * One sentence, and the next step.
      *
-     * @param text what is true
+     * @param text the problem, such as {@code orders has no working master}
      * @param advice the reason, and what to do; ends with the command if there is one
      * @param command a complete command that helps; empty if there is none
      */
@@ -61,7 +60,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * A cluster, as this node sees it.
      *
      * @param isBlank whether its keys are empty
-     * @param status empty if it is not watched
+     * @param status empty if it is not monitored
      */
     record Cluster(String alias, boolean isBlank, Optional<TopologyMonitor.Status> status) {}
 
@@ -79,7 +78,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         CONDITION("needs attention", "need attention"),
         BEHIND("lags behind", "lag behind"),
         FAULTY("reports an error", "report errors"),
-        DRIFTED("was changed by somebody else", "were changed by somebody else"),
+        DRIFTED("was changed by another client", "were changed by another client"),
         CONFIGURATION_INVALID("has an error", "have errors"),
         CERTIFICATE_EXPIRES("expires soon", "expire soon"),
         CONFIGURATION_CHANGED("needs a restart", "need a restart");
@@ -130,7 +129,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         nodes.forEach(node -> add(node, problems));
         problems.sort(WORST_FIRST);
         if (problems.isEmpty()) {
-            return new Headline(goodNews(nodes.size(), clusters), "", List.of());
+            return new Headline(healthy(nodes.size(), clusters), "", List.of());
         }
         List<Statement> summary = problems.stream()
                 .collect(Collectors.groupingBy(
@@ -161,12 +160,12 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                         (worst, other) -> worst));
     }
 
-    private static Statement goodNews(int nodes, List<Cluster> clusters) {
-        long unobserved =
+    private static Statement healthy(int nodes, List<Cluster> clusters) {
+        long unmonitored =
                 clusters.stream().filter(cluster -> cluster.status().isEmpty()).count();
         String text = "All is well: " + (nodes == 1 ? "1 data centre has " : nodes + " data centres agree on ")
                 + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
-                + (unobserved > 0 ? "; " + unobserved + " not observed" : "");
+                + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
         return new Statement(Severity.OK, text, "", "");
     }
 
@@ -206,7 +205,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     node.path("standingNote").asText(),
                     ""));
         } else if (!node.path("delivering").asBoolean(true)) {
-            // its stores count as down until then
+            // its stores report down until it has caught up, so skip them
             String note = node.path("standingNote").asText();
             problems.add(new Problem(
                     Kind.STARTING,
@@ -248,20 +247,21 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     "it holds newer revisions, because the group was rebuilt, or another group writes there, too",
                     "heliograph adopt --dry-run"));
         } else if (lag > OUTDATED_SECONDS) {
-            problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, cure(error), ""));
+            problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, storeAdvice(error), ""));
         } else if (state.equals("down")) {
-            problems.add(new Problem(Kind.DOWN, Severity.WARNING, name, cure(error), ""));
+            problems.add(new Problem(Kind.DOWN, Severity.WARNING, name, storeAdvice(error), ""));
         } else if (!state.equals("up") || lag > BEHIND_SECONDS) {
-            problems.add(new Problem(Kind.BEHIND, Severity.WARNING, name, cure(error), ""));
+            problems.add(new Problem(Kind.BEHIND, Severity.WARNING, name, storeAdvice(error), ""));
         } else if (!error.isEmpty()) {
             problems.add(new Problem(Kind.FAULTY, Severity.WARNING, name, error, ""));
         }
         if (store.path("drifted").asInt() > 0) {
-            problems.add(new Problem(Kind.DRIFTED, Severity.WARNING, name, "find out who else writes these keys", ""));
+            problems.add(
+                    new Problem(Kind.DRIFTED, Severity.WARNING, name, "find the client that writes these keys", ""));
         }
     }
 
-    private static String cure(String error) {
+    private static String storeAdvice(String error) {
         return (error.isEmpty() ? "check the store" : "check the store: " + error)
                 + "; Heliograph updates it as soon as it accepts writes";
     }

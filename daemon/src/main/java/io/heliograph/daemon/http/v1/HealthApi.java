@@ -72,13 +72,13 @@ public final class HealthApi {
                 : ApiResponse.text(409, "not the master: that is " + master + "\n");
     }
 
-    /** Whether this node knows the masters. An election must not make proxies close connections. */
+    /** Whether this node's state is recent enough to name the masters. An election must not make proxies close connections. */
     private boolean isCurrent() {
         Duration tolerated = node.configuration().raft().electionTimeout().multipliedBy(ELECTIONS);
         return node.delivery().isOpen() && node.log().status().lastContact().compareTo(tolerated) <= 0;
     }
 
-    /** Before, the group may not survive the loss of another node. */
+    /** Until this node is a voter, the group may not survive the loss of another node. */
     private boolean hasVote() {
         String self = node.log().status().self();
         return node.log().members().stream().anyMatch(member -> member.id().equals(self) && member.voting());

@@ -47,7 +47,7 @@ public final class NodesApi {
 
     /** The state of all members. */
     CompletableFuture<ArrayNode> all() {
-        return query.askAll("", TIMEOUT).thenApply(this::list);
+        return query.broadcast("", TIMEOUT).thenApply(this::list);
     }
 
     private ArrayNode list(Map<GroupMember, Optional<ObjectNode>> answers) {
@@ -62,7 +62,7 @@ public final class NodesApi {
         RaftStatus status = node.log().status();
         ObjectNode json = Json.object();
         json.put("id", node.id());
-        json.put("cluster", node.configuration().cluster());
+        json.put("group", node.configuration().group());
         json.put("version", Version.TEXT);
         json.put("role", status.role().name().toLowerCase(Locale.ROOT));
         MembershipStatus membership = node.log().membershipStatus();

@@ -4,19 +4,19 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
-import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.daemon.topology.TopologyMonitor;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** Pauses automatic failovers: of all clusters, of one, or of one server, which is in maintenance. Each pause ends by itself. */
+/** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. */
 public final class PausesApi {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
@@ -25,47 +25,60 @@ public final class PausesApi {
     private final LocalNode node;
     private final WriteService service;
     private final WriteHandler writes;
+    private final ClusterJson json;
 
-    public PausesApi(LocalNode node, WriteService service, WriteHandler writes) {
+    public PausesApi(LocalNode node, WriteService service, WriteHandler writes, TopologyMonitor monitor) {
         this.node = node;
         this.service = service;
         this.writes = writes;
+        this.json = new ClusterJson(node, monitor);
     }
 
     public void addTo(Router router) {
-        router.addAsync("PUT", "/v1/pause", request -> {
-                    Duration time = time(Json.body(request.body(), List.of("for")));
-                    return writes.write(request, () -> service.pause("", null, time));
+        String pause = "/v1/clusters/{alias}/pause";
+        String maintenance = "/v1/clusters/{alias}/maintenance/{server}";
+        router.addAsync("PUT", "/v1/pause", request -> pauseAll(request, duration(request)))
+                .addAsync("DELETE", "/v1/pause", request -> pauseAll(request, Duration.ZERO))
+                .addAsync("PUT", pause, request -> pause(request, null, duration(request), ""))
+                .addAsync("DELETE", pause, request -> pause(request, null, Duration.ZERO, ""))
+                .addAsync("PUT", maintenance, request -> {
+                    ObjectNode body = Json.body(request.body(), List.of("for", "reason"));
+                    return pause(request, server(request), duration(body), Fields.reason(body));
                 })
-                .addAsync("PUT", "/v1/clusters/{alias}/pause", this::pause);
+                .addAsync("DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, ""));
     }
 
-    private CompletableFuture<ApiResponse> pause(ApiRequest request) {
+    private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, Duration duration) {
+        return writes.write(request, () -> service.pause("", null, duration, ""))
+                .thenApply(response -> ClusterJson.with(
+                        response,
+                        "pausedUntil",
+                        Json.object()
+                                .textNode(ClusterJson.deadline(
+                                        node.machine().state().pausedUntil()))));
+    }
+
+    private CompletableFuture<ApiResponse> pause(
+            ApiRequest request, @Nullable HostPort server, Duration duration, String reason) {
         String alias = request.path("alias");
-        List<HostPort> servers = node.cluster(alias)
-                .watch()
-                .orElseThrow(() -> new HttpProblem(
-                        ProblemKind.CONFLICT,
-                        "the cluster '" + alias + "' is not watched, so that there are no automatic failovers"))
-                .servers();
-        ObjectNode body = Json.body(request.body(), List.of("for", "server"));
-        HostPort server = Json.text(body, "server")
-                .map(text -> ClustersApi.parseMaster("server", text))
-                .orElse(null);
-        if (server != null && !servers.contains(server)) {
-            throw new HttpProblem(ProblemKind.CONFLICT, server + " is not one of the watched servers of " + alias);
-        }
-        Duration time = time(body);
-        return writes.write(request, () -> service.pause(alias, server, time));
+        ClustersApi.requireMonitored(node, alias, server);
+        return writes.write(request, () -> service.pause(alias, server, duration, reason))
+                .thenApply(response -> json.withCluster(response, alias));
     }
 
-    /** The length of a pause; zero if it ends now. */
-    private static Duration time(ObjectNode body) {
+    private static HostPort server(ApiRequest request) {
+        return Fields.address("server", request.path("server"));
+    }
+
+    private static Duration duration(ApiRequest request) {
+        return duration(Json.body(request.body(), List.of("for")));
+    }
+
+    private static Duration duration(ObjectNode body) {
         String text = Json.requiredText(body, "for");
         return Durations.parse(text)
-                .filter(time -> time.isZero() || (time.compareTo(SHORTEST) >= 0 && time.compareTo(LONGEST) <= 0))
-                .orElseThrow(() -> new HttpProblem(
-                        ProblemKind.BAD_REQUEST,
-                        "the field for should be a time from 1m to 30d, such as 2h, or 0s, not '" + text + "'"));
+                .filter(time -> time.compareTo(SHORTEST) >= 0 && time.compareTo(LONGEST) <= 0)
+                .orElseThrow(
+                        () -> Fields.invalid("for", "should be a time from 1m to 30d, such as 2h, not '" + text + "'"));
     }
 }

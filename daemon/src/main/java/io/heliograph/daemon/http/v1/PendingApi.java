@@ -38,7 +38,7 @@ public final class PendingApi {
 
     public void addTo(Router router) {
         router.addAsync(
-                "GET", "/v1/pending", request -> query.askAll("", TIMEOUT).thenApply(PendingApi::list));
+                "GET", "/v1/pending", request -> query.broadcast("", TIMEOUT).thenApply(PendingApi::list));
     }
 
     private ObjectNode ownPending() {

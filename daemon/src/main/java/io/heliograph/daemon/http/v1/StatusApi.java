@@ -34,7 +34,7 @@ public final class StatusApi {
                 "GET", "/v1/status", request -> nodes.all().thenApply(all -> ApiResponse.json(200, status(all))));
     }
 
-    /** Asks all nodes, and waits up to two seconds for silent ones. */
+    /** Queries all nodes; blocks for up to two seconds if one does not respond. */
     public Map<Subject, Problem> problemsOfNodes() {
         return Headline.ofNodes(list(nodes.all().join()));
     }
@@ -57,16 +57,16 @@ public final class StatusApi {
         return json;
     }
 
-    /** Whoever forgets a pause sees it here. */
+    /** Lists the pauses and maintenance in effect, so that none is overlooked. */
     private List<String> pauses() {
         long now = System.currentTimeMillis();
         long all = node.machine().state().pausedUntil();
         return Stream.concat(
                         all > now
-                                ? Stream.of("automatic failovers are paused until " + Preference.text(all))
+                                ? Stream.of("automatic failover is paused until " + Preference.text(all))
                                 : Stream.of(),
-                        node.machine().state().clusters().watched().stream()
-                                .flatMap(cluster -> cluster.wishes().pauses().stream()
+                        node.machine().state().clusters().monitored().stream()
+                                .flatMap(cluster -> cluster.restrictions().pauses().stream()
                                         .filter(pause -> pause.until() > now)
                                         .map(pause -> (pause.server() == null
                                                         ? "automatic failover of " + cluster.alias() + " is paused"
@@ -75,7 +75,7 @@ public final class StatusApi {
                 .toList();
     }
 
-    /** None before this node has caught up: its state can be old, and the headline says that it is starting. */
+    /** Empty until this node has caught up: its state may be stale, and the headline says that it is starting. */
     private List<Headline.Cluster> clusters() {
         return node.caughtUp().getAsBoolean()
                 ? node.machine().state().clusters().all().stream()

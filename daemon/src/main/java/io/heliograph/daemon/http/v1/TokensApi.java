@@ -32,7 +32,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/tokens}: who may call the API of every node. */
+/** {@code /v1/tokens}: lists, creates and revokes the API tokens of the group. */
 public final class TokensApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -75,7 +75,7 @@ public final class TokensApi {
     /** The hashes of this name in the tokens files of all nodes, by node; empty text if a file does not have it. */
     private Map<String, Optional<String>> inFiles(String name) {
         Map<String, Optional<String>> found = new TreeMap<>();
-        fileHashes.askAll(name, TIMEOUT).join().forEach((member, hash) -> found.put(member.id(), hash));
+        fileHashes.broadcast(name, TIMEOUT).join().forEach((member, hash) -> found.put(member.id(), hash));
         return found;
     }
 
@@ -115,10 +115,11 @@ public final class TokensApi {
         Role role = Role.of(Json.requiredText(body, "role"))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "role should be read, write or admin"));
         List<String> clusters = Json.texts(body, "clusters");
-        if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(TokensFile::isClusters)) {
+        if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(TokensFile::isClusterPattern)) {
             throw new HttpProblem(
                     ProblemKind.BAD_REQUEST,
-                    "clusters " + TokensFile.CLUSTERS + ", at most " + AccessToken.MAX_CLUSTERS + " of them");
+                    "the field clusters " + TokensFile.CLUSTER_PATTERN_HINT + ", at most " + AccessToken.MAX_CLUSTERS
+                            + " of them");
         }
         long now = clock.millis();
         long expiresAt = Json.text(body, "expiresIn")
@@ -126,7 +127,8 @@ public final class TokensApi {
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
                                 .orElseThrow(() -> new HttpProblem(
-                                        ProblemKind.BAD_REQUEST, "expiresIn '" + text + "' " + Durations.HINT))
+                                        ProblemKind.BAD_REQUEST,
+                                        "the field expiresIn: '" + text + "' " + Durations.HINT))
                                 .toMillis())
                 .orElse(0L);
         inFiles(name).forEach((id, hash) -> {
@@ -190,7 +192,7 @@ public final class TokensApi {
         return ApiResponse.json(200, revoked);
     }
 
-    /** Whether it can always create other tokens. */
+    /** Whether this is an admin token that can always create others. */
     private boolean isAdmin(@Nullable Token token) {
         return token != null && token.role() == Role.ADMIN && token.clusters().isEmpty() && token.expiresAt() == 0;
     }

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Waits for the delivery of one write.
  *
- * <p>Each member gets one query and responds when its stores hold the write. A member that cannot be reached is queried again
- * after {@link #RETRY_PAUSE}. At the end, members that have not responded yet are asked for their current state.
+ * <p>Each member gets one query and responds when its stores hold the write. A member that cannot be reached is queried
+ * again after {@link #RETRY_PAUSE}. At the end, members that have not responded yet are queried for their current
+ * state.
  *
  * <p>Threads: any; holds none.
  */
@@ -154,7 +155,7 @@ final class DeliveryWait {
         };
     }
 
-    /** Asks the members that have not responded for their current state, then cancels their queries. */
+    /** Queries the current state of the members that have not responded, then cancels their queries. */
     private CompletableFuture<Void> queryRunning() {
         Set<String> waiting;
         synchronized (this) {

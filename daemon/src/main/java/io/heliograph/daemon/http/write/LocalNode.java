@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 /**
  * The parts of this node that HTTP handlers use.
  *
- * @param caughtUp whether this node has caught up with a leader since it started; before that, its state can be as old as
- *     its last stop
+ * @param caughtUp whether this node has caught up with a leader since it started; before that, its state may date from
+ *     its last shutdown
  */
 public record LocalNode(
         Configuration configuration,
@@ -32,8 +32,8 @@ public record LocalNode(
         BooleanSupplier caughtUp,
         Supplier<List<NodeWarning>> warnings) {
 
-    /** For a consistent read. */
-    private static final Duration CURRENT_TIMEOUT = Duration.ofSeconds(2);
+    /** Timeout for a consistent read. */
+    private static final Duration CONSISTENT_READ_TIMEOUT = Duration.ofSeconds(2);
 
     public String id() {
         return configuration.node().id();
@@ -50,7 +50,7 @@ public record LocalNode(
                         () -> new HttpProblem(ProblemKind.UNKNOWN_CLUSTER, "no cluster has the alias '" + alias + "'"));
     }
 
-    /** Rejects reads until the node has caught up. With {@code consistent=true}, they see all that was committed before. */
+    /** Rejects reads until the node has caught up. With {@code consistent=true}, a read sees all earlier commits. */
     public Router.Handler read(Router.Handler handler) {
         return request -> {
             checkCaughtUp();
@@ -62,17 +62,31 @@ public record LocalNode(
     }
 
     private void awaitCurrent() {
-        boolean isCurrent = log.barrier(CURRENT_TIMEOUT)
+        boolean isCurrent = log.barrier(CONSISTENT_READ_TIMEOUT)
                 .handle((index, failure) -> failure == null)
                 .join();
         if (!isCurrent) {
             throw new HttpProblem(
                     ProblemKind.NOT_AVAILABLE,
-                    "no majority responded within " + CURRENT_TIMEOUT.toSeconds()
+                    "no majority responded within " + CONSISTENT_READ_TIMEOUT.toSeconds()
                             + " s; without consistent=true, the response can be old");
         }
     }
 
+    /**
+     * Blocks until this node has applied what was committed before, for a write that is decided from the local state.
+     *
+     * @throws HttpProblem 503 if no leader responds in time
+     */
+    public void catchUp() {
+        if (!log.catchUp(CONSISTENT_READ_TIMEOUT)
+                .handle((index, failure) -> failure == null)
+                .join()) {
+            throw new HttpProblem(ProblemKind.NOT_AVAILABLE, "this node cannot reach a leader; see heliograph status");
+        }
+    }
+
+    /** @throws HttpProblem 503 until this node has caught up with a leader after its start */
     public void checkCaughtUp() {
         if (!caughtUp.getAsBoolean()) {
             throw new HttpProblem(
@@ -80,7 +94,7 @@ public record LocalNode(
         }
     }
 
-    /** Adds how old the state can be: a node without a quorum may have missed later changes. */
+    /** Adds the maximum staleness of the state: a node without a quorum may have missed later changes. */
     public ObjectNode addAge(ObjectNode json) {
         RaftStatus status = log.status();
         return json.put("quorum", status.hasQuorum()).put("asOf", asOf(status));

@@ -33,25 +33,26 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
- * Handles writes: commits the write, then waits for its delivery if the client asked for that, and renders the response of
- * {@code /v1}.
+ * Handles writes: commits the write, then waits for its delivery if the client requested that, and renders the response
+ * of {@code /v1}.
  *
- * <p>A wait that ends early, for any reason, is answered with 202: the write is committed and delivery continues. A wait holds no
- * thread. The number of waits is limited; what is above the limit is rejected before it is committed.
+ * <p>A wait that ends early, for any reason, is answered with 202: the write is committed and delivery continues. A
+ * wait holds no thread. The number of waits is limited; a write above the limit is rejected before it is committed.
  */
 public final class WriteHandler {
 
     /** Maximum number of writes that wait for their delivery at the same time. */
     static final int MAX_WAITS = 500;
 
-    /** To find out whether a token is valid: short, so that no write begins after its client gave up. */
-    private static final Duration FIND_LEADER = Duration.ofSeconds(3);
+    /** Timeout for the token check; short, so that no write starts after its client has timed out. */
+    private static final Duration TOKEN_CHECK_TIMEOUT = Duration.ofSeconds(3);
 
-    /** Time for the way to another member and back. */
+    /** Allowance for the network round trip to a member. */
     private static final Duration ROUND_TRIP = Duration.ofSeconds(1);
 
     /**
-     * Asks which stores of a member hold these write sets. The member answers when all do, or after the timeout.
+     * Request for the stores of a member that hold these write sets. The member responds when all do, or after the
+     * timeout.
      *
      * @param heads head key to revision
      */
@@ -82,11 +83,11 @@ public final class WriteHandler {
                 .orElseGet(() -> CompletableFuture.failedFuture(new IllegalStateException("too many requests wait")));
     }
 
-    private CompletableFuture<Map<String, Boolean>> ask(
+    private CompletableFuture<Map<String, Boolean>> send(
             GroupMember member, Map<String, Revision> heads, Duration timeout) {
         Map<String, Long> revisions = new HashMap<>();
         heads.forEach((head, revision) -> revisions.put(head, revision.value()));
-        return delivered.ask(member.id(), new Delivered(revisions, timeout.toMillis()), timeout.plus(ROUND_TRIP));
+        return delivered.send(member.id(), new Delivered(revisions, timeout.toMillis()), timeout.plus(ROUND_TRIP));
     }
 
     /**
@@ -102,9 +103,11 @@ public final class WriteHandler {
     }
 
     /**
-     * A node that was down or cut off does not know yet which tokens were revoked meanwhile.
+     * Checks the caller's token against the current state: a node that was down or partitioned may have missed a
+     * revocation.
      *
-     * @return why that cannot be found out; empty if the caller may write
+     * @return the failure if the check cannot be made; empty if the caller may write
+     * @throws HttpProblem 401 if the token is no longer valid
      */
     private Optional<WriteOutcome> checkCaller(ApiRequest request) {
         if (request.caller().equals(Caller.ANONYMOUS_ADMIN)) {
@@ -115,7 +118,7 @@ public final class WriteHandler {
         if (!isCurrent) {
             // waits for a leader, as the write would
             CommitOutcome outcome = node.log()
-                    .append(CommandCodec.encode(new Command.Barrier()), FIND_LEADER)
+                    .append(CommandCodec.encode(new Command.Barrier()), TOKEN_CHECK_TIMEOUT)
                     .join();
             if (!(outcome instanceof CommitOutcome.Committed)) {
                 return Optional.of(new Unavailable(
@@ -159,7 +162,7 @@ public final class WriteHandler {
 
     private CompletableFuture<ApiResponse> await(Committed committed, WaitOptions options) {
         DeliveryWait wait = new DeliveryWait(
-                options, committed.heads(), node.id(), node.log().members(), this::ask, executor);
+                options, committed.heads(), node.id(), node.log().members(), this::send, executor);
         waits.add(wait);
         if (ended) {
             wait.end();
@@ -246,7 +249,8 @@ public final class WriteHandler {
             case UNKNOWN_CLUSTER -> ProblemKind.UNKNOWN_CLUSTER;
             case UNKNOWN_KEY -> ProblemKind.UNKNOWN_KEY;
             case UNKNOWN_TOKEN -> ProblemKind.UNKNOWN_TOKEN;
-            case UNEXPECTED_MASTER, KEY_IN_USE, OLD_GENERATION, TOKEN_REFUSED -> ProblemKind.CONFLICT;
+            case UNEXPECTED_MASTER, KEY_IN_USE, OLD_GENERATION, TOKEN_REFUSED, CONCURRENT_CHANGE -> ProblemKind
+                    .CONFLICT;
         };
     }
 }

@@ -1,4 +1,4 @@
-/** The way of a write: appending or forwarding to the leader, waiting for delivery, and the response. */
+/** The write path: append or forward to the leader, wait for delivery, and respond. */
 @NullMarked
 package io.heliograph.daemon.http.write;
 

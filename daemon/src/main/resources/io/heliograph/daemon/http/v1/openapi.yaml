@@ -4,7 +4,8 @@ info:
   version: "1"
   license: { name: Apache-2.0, identifier: Apache-2.0 }
   description: >-
-    Publishes the master of each database cluster to every data centre. Every node accepts every request, and forwards
+    Publishes the master of each database cluster to every data centre, and performs switchover and failover of MySQL and MariaDB.
+    Every node accepts every request, and forwards
     writes to the leader. *Committed* means that a majority of the nodes has fsynced a write; *delivered* means that it is in
     a store. Errors are problem details (RFC 9457). If the node requires authentication, send a token as
     `Authorization: Bearer NAME.SECRET`; x-role is the role that an operation needs.
@@ -12,6 +13,7 @@ security: [{ token: [] }, { basic: [] }, {}]
 paths:
   /v1/node:
     get:
+      operationId: getNode
       summary: State of this node and its stores
       x-role: read
       responses:
@@ -19,6 +21,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/nodes:
     get:
+      operationId: listNodes
       summary: State of every node, collected by this one
       x-role: read
       responses:
@@ -32,7 +35,8 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/status:
     get:
-      summary: The worst thing that is true now, all problems, and every node
+      operationId: getStatus
+      summary: The most severe problem, all problems, and every node
       x-role: read
       responses:
         "200":
@@ -43,21 +47,22 @@ paths:
                 type: object
                 properties:
                   headline: { $ref: "#/components/schemas/Statement" }
-                  others: { description: "The other kinds of problems, in short.", type: string }
+                  others: { description: "A summary of the other problems.", type: string }
                   problems: { description: "Each one, the worst first.", type: array, items: { $ref: "#/components/schemas/Statement" } }
                   nodes:
                     description: As in /v1/nodes.
                     type: array
                     items: { oneOf: [{ $ref: "#/components/schemas/ReachableNode" }, { $ref: "#/components/schemas/UnreachableNode" }] }
-                  pauses: { description: "Which automatic failovers are paused, and which servers are in maintenance.", type: array, items: { type: string } }
+                  pauses: { description: "The pauses and maintenance in effect, one line each.", type: array, items: { type: string } }
                 required: [headline, others, problems, pauses, nodes]
                 additionalProperties: false
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters:
     get:
+      operationId: listClusters
       summary: All clusters with their masters
       x-role: read
-      parameters: [{ $ref: "#/components/parameters/consistent" }, { name: server, in: query, description: "Only watched clusters with this server.", schema: { $ref: "#/components/schemas/HostPort" } }]
+      parameters: [{ $ref: "#/components/parameters/consistent" }, { name: server, in: query, description: "Only monitored clusters with this server.", schema: { $ref: "#/components/schemas/HostPort" } }]
       responses:
         "200":
           description: Sorted by alias.
@@ -66,6 +71,7 @@ paths:
   /v1/clusters/{alias}:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     get:
+      operationId: getCluster
       summary: One cluster
       x-role: read
       parameters: [{ $ref: "#/components/parameters/consistent" }]
@@ -73,7 +79,11 @@ paths:
         "200": { description: The cluster., content: { application/json: { schema: { $ref: "#/components/schemas/Cluster" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
-      summary: Register a cluster, or set its master; no change if it is the master already
+      operationId: addCluster
+      summary: Register a cluster; never changes the master of a registered one
+      description: >-
+        Idempotent. With servers, which needs the role admin, the master and these servers are added to the monitored servers of the
+        cluster; none is removed.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
@@ -84,9 +94,11 @@ paths:
               type: object
               properties:
                 master: { $ref: "#/components/schemas/HostPort" }
-                unresolvedOk: { description: Also register a cluster if the nodes cannot resolve its master's host., type: boolean, default: false }
-                generation: &generation { description: "Number of the promotion, counted by the failover tool. 409 if the cluster has got a master of a higher one, or another master of the same one.", type: integer, format: int64, minimum: 1 }
-                force: &force { description: "Also if the server is observed, and read-only.", type: boolean, default: false }
+                unresolvedOk: { description: Register the cluster even if the nodes cannot resolve its master's host., type: boolean, default: false }
+                kind: &kind { description: "Default: as before, or mysql.", enum: [mysql, mariadb, postgresql] }
+                servers: &servers { type: array, maxItems: 50, items: { $ref: "#/components/schemas/HostPort" } }
+                dataCentres: &dataCentres { description: "Data centre by server; null deletes a declaration.", type: object, additionalProperties: { type: [string, "null"] } }
+                force: { description: "Register a monitored cluster even if its master is read-only; ignore the ignorable blockers of automatic failover.", type: boolean, default: false }
               required: [master]
               additionalProperties: false
       responses: &write
@@ -95,18 +107,50 @@ paths:
         "503": { description: Not written; there is no quorum., content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
         "504": { description: "The write may have been applied; outcome is unknown.", content: { application/problem+json: { schema: { $ref: "#/components/schemas/Problem" } } } }
         default: { $ref: "#/components/responses/Problem" }
+    patch:
+      operationId: configureCluster
+      summary: Change the settings of a cluster
+      description: >-
+        Idempotent and atomic. Absent fields keep their values, and a cooldown continues. If automatic failover is on afterwards, a change
+        of the servers, maxDataLoss or noPromote is first checked against the servers; 409 lists the problems.
+      x-role: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                kind: *kind
+                addServers: { description: "For an unmonitored cluster, this starts monitoring and must include the master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+                removeServers: *servers
+                dataCentres: *dataCentres
+                monitor: { description: "false stops monitoring and drops all settings.", type: boolean }
+                autoFailover: { type: boolean }
+                maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover may lose the writes of this period, from 3s to 50s. 0s: semi-sync must prove that none is lost." }
+                noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+                prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+                sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
+                force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
+              additionalProperties: false
+      responses: *write
     delete:
-      summary: Forget a cluster. Its keys stay, and are no longer updated or repaired, unless deleteKeys is true
+      operationId: removeCluster
+      summary: Remove a cluster. Its keys stay, and are no longer updated or repaired, unless deleteKeys is true
       x-role: write
       parameters:
         - { name: deleteKeys, in: query, schema: { type: boolean, default: false } }
         - { $ref: "#/components/parameters/wait" }
         - { $ref: "#/components/parameters/timeout" }
       responses: *write
-  /v1/clusters/{alias}/failover:
+  /v1/clusters/{alias}/master:
     parameters: [{ $ref: "#/components/parameters/alias" }]
-    post:
-      summary: Set the master of a known cluster, or with register, of any
+    put:
+      operationId: publish
+      summary: Publish the master of a cluster; changes no database
+      description: >-
+        The nodes first probe a monitored server: 409 if it is read-only, or if a majority of them cannot reach it. Any other server is
+        published without a probe.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
@@ -117,58 +161,71 @@ paths:
               type: object
               properties:
                 master: { $ref: "#/components/schemas/HostPort" }
-                register: { description: "Register the cluster if it is new, whatever expected says.", type: boolean, default: false }
+                register: { description: "Register the cluster if it is new; expected is ignored then.", type: boolean, default: false }
                 expected: { description: 409 if another server is the master., $ref: "#/components/schemas/HostPort" }
-                generation: *generation
-                reason: { type: string, maxLength: 1000 }
-                force: *force
+                generation: { description: "Number of the promotion, counted by the failover tool. 409 if the cluster has a master of a higher generation, or another master of the same one.", type: integer, minimum: 1 }
+                reason: &reason { type: string, maxLength: 1000 }
+                force: { description: Skip the probe., type: boolean, default: false }
               required: [master]
               additionalProperties: false
       responses: *write
-  /v1/clusters/{alias}/watch:
+  /v1/clusters/{alias}/topology:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     get:
-      summary: The servers of a watched cluster, as each node sees them
+      operationId: getTopology
+      summary: The servers of a monitored cluster, with each node's probe results
       x-role: read
       responses:
-        "200": { description: The cluster., content: { application/json: { schema: { $ref: "#/components/schemas/Watch" } } } }
+        "200": { description: The topology., content: { application/json: { schema: { $ref: "#/components/schemas/Topology" } } } }
         default: { $ref: "#/components/responses/Problem" }
-    put:
-      summary: Observe the servers of a cluster, and publish its master
-      x-role: admin
+  /v1/clusters/{alias}/acknowledge:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: acknowledge
+      summary: End the cooldown after an automatic failover, or accept the data of a server
+      x-role: write
       requestBody:
-        required: true
         content:
           application/json:
             schema:
               type: object
               properties:
-                kind: &kind { enum: [mysql, mariadb, postgresql], default: mysql }
-                servers: { type: array, minItems: 2, maxItems: 50, items: { $ref: "#/components/schemas/HostPort" } }
-                failover: { type: boolean, description: "Replace a dead master without a person; unchanged if absent. Confirms the last one." }
-                mayLose: { type: string, example: "5s", description: "With asynchronous replication, failover may lose writes of this time before the master died, from 3s to 50s. If more would be lost, a person decides." }
-                prefer: { description: "These servers become the master before others, in this order.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
-                force: { type: boolean, description: "With failover, ignores what a person can judge." }
-                onlyHere: { type: boolean, description: "Automatic failovers stay in the data centre of the master." }
-                never: { description: "These servers never become the master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
-              required: [servers]
+                server: { description: "Accept the server that is at this address now, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
               additionalProperties: false
-      responses: *write
-    delete:
-      summary: Stop observing the servers of a cluster
-      x-role: write
       responses: *write
   /v1/clusters/{alias}/pause:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     put:
-      summary: Pause the automatic failovers of a cluster, or announce the maintenance of one of its servers
+      operationId: pauseCluster
+      summary: Pause the automatic failover of a cluster
+      x-role: write
+      requestBody: &pause
+        required: true
+        content: { application/json: { schema: { type: object, properties: { for: &for { type: string, example: "2h", description: "From 1m to 30d." } }, required: [for], additionalProperties: false } } }
+      responses: *write
+    delete:
+      operationId: resumeCluster
+      summary: Resume the automatic failover of a cluster
+      x-role: write
+      responses: *write
+  /v1/clusters/{alias}/maintenance/{server}:
+    parameters: [{ $ref: "#/components/parameters/alias" }, { name: server, in: path, required: true, schema: { $ref: "#/components/schemas/HostPort" } }]
+    put:
+      operationId: beginMaintenance
+      summary: Put a server into maintenance
       x-role: write
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { for: &for { type: string, example: "2h", description: "From 1m to 30d; 0s ends the pause now." }, server: { $ref: "#/components/schemas/HostPort" } }, required: [for], additionalProperties: false } } }
+        content: { application/json: { schema: { type: object, properties: { for: *for, reason: *reason }, required: [for], additionalProperties: false } } }
+      responses: *write
+    delete:
+      operationId: endMaintenance
+      summary: End the maintenance of a server
+      x-role: write
       responses: *write
   /v1/notify:
     post:
+      operationId: sendTestNotification
       summary: Send a test to the receivers of this node's notifications
       x-role: write
       responses:
@@ -176,31 +233,37 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/pause:
     put:
-      summary: Pause the automatic failovers of all clusters
+      operationId: pauseAll
+      summary: Pause the automatic failover of all clusters
       x-role: write
-      requestBody:
-        required: true
-        content: { application/json: { schema: { type: object, properties: { for: *for }, required: [for], additionalProperties: false } } }
+      requestBody: *pause
       responses: *write
-  /v1/clusters/{alias}/observe:
+    delete:
+      operationId: resumeAll
+      summary: End the pause of all clusters; those paused individually stay paused
+      x-role: write
+      responses: *write
+  /v1/clusters/{alias}/promotion:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
-      summary: Publish the master that a failover tool names, after a check of the server
+      operationId: reportPromotion
+      summary: Report a promotion by another tool; the nodes verify it, then publish the master
       description: >-
         For hooks. Responds when the master is published, or with 409 (not-published) and the reason. 404 if the cluster is not
-        watched; the hook should then use failover.
+        monitored; the hook should then publish the master itself.
       x-role: write
       requestBody:
         required: true
         content: { application/json: { schema: { type: object, properties: { master: { $ref: "#/components/schemas/HostPort" }, register: { type: boolean }, generation: { type: integer, minimum: 1 } }, required: [master], additionalProperties: false } } }
       responses: *write
-  /v1/clusters/{alias}/switch:
+  /v1/clusters/{alias}/switchover:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
-      summary: Move the master of a MySQL or MariaDB cluster to one of its replicas
+      operationId: switchover
+      summary: Demote the reachable master of a MySQL or MariaDB cluster and promote a replica, without data loss
       description: >-
-        Responds when the new master is published. 409 (conflict) says what prevents it, or why the old master accepts
-        writes again; 504 means that the move goes on.
+        Responds when the new master is published. 409 lists the blockers, or says why the switchover was aborted and the
+        old master is writable again; 504 means that it is still running.
       x-role: write
       requestBody:
         required: true
@@ -209,40 +272,81 @@ paths:
             schema:
               type: object
               properties:
-                to: { description: "The new master; the best replica if absent.", $ref: "#/components/schemas/HostPort" }
-                masterIsOff: { type: boolean, description: "The old master is dead, and stays so until it is replaced." }
-                force: { type: boolean, description: "Ignores what a person can judge." }
-                check: { type: boolean, description: "Changes nothing." }
+                candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                dryRun: { type: boolean, description: "Only runs the checks." }
+                ignore: { description: "Blockers to override.", type: array, items: { enum: [privileged-client, maintenance, suspected-errant-transactions, older-version] } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:
-        "200": { description: "The move, or with check what prevents it.", content: { application/json: { schema: { $ref: "#/components/schemas/Switch" } } } }
+        "200": { description: "The completed switchover; for a dry run, the plan and its blockers.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/failover:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: failover
+      summary: Promote a replica of a MySQL or MariaDB cluster whose master is dead, or cannot commit
+      description: >-
+        The caller asserts that a dead master stays down until a replica is promoted. Responds when the new master is
+        published. 409 lists the blockers; 504 means that the failover is still running. A body with master is 400: to
+        publish a master, use PUT /v1/clusters/{alias}/master.
+      x-role: write
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                candidate: { description: "The replica to promote, unless another one has received more; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                dryRun: { type: boolean, description: "Only runs the checks." }
+                force: { type: boolean, description: "Overrides every ignorable blocker." }
+                reason: { type: string, maxLength: 1000 }
+              additionalProperties: false
+      responses:
+        "200": { description: "The completed failover; for a dry run, the plan and its blockers.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/discover:
     post:
+      operationId: discoverServers
       summary: Follow replication from these servers in both directions, to find all of a cluster
       x-role: admin
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: { type: array, items: { $ref: "#/components/schemas/HostPort" } }, watched: { type: array, description: "More servers of the cluster, which are not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, required: [servers], additionalProperties: false } } }
+        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: { type: array, items: { $ref: "#/components/schemas/HostPort" } }, monitored: { type: array, description: "Servers that are monitored already: they are listed, but their replication is not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, required: [servers], additionalProperties: false } } }
       responses:
-        "200": { description: "The servers, and warnings about replicas that were not found.", content: { application/json: { schema: { type: object, properties: { servers: { type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }, notAsked: { type: array, description: "Names that these servers use for others.", items: { $ref: "#/components/schemas/HostPort" } }, warnings: { type: array, items: { type: string } } }, required: [servers, notAsked, warnings], additionalProperties: false } } } }
+        "200": { description: "The servers, and warnings about replicas that were not found.", content: { application/json: { schema: { type: object, properties: { servers: { type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }, notProbed: { type: array, description: "Names that these servers use for others.", items: { $ref: "#/components/schemas/HostPort" } }, warnings: { type: array, items: { type: string } } }, required: [servers, notProbed, warnings], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/rename:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: renameCluster
+      summary: Give a cluster another alias; the keys of the old alias stay, and are no longer updated
+      x-role: write
+      parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object, properties: { alias: { type: string } }, required: [alias], additionalProperties: false }
+      responses: *write
   /v1/clusters/{alias}/submit:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
+      operationId: submitCluster
       summary: Write a cluster's keys to every store again, with a new revision
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       responses: *write
   /v1/submit:
     post:
+      operationId: submitAll
       summary: Write the keys of all clusters to every store again
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       responses: *write
   /v1/kv:
     get:
+      operationId: listEntries
       summary: Entries under a prefix
       x-role: read
       parameters:
@@ -254,6 +358,7 @@ paths:
   /v1/kv/{key}:
     parameters: [{ name: key, in: path, required: true, description: Can contain slashes., schema: { type: string } }]
     get:
+      operationId: getEntry
       summary: One entry
       x-role: read
       parameters: [{ $ref: "#/components/parameters/consistent" }]
@@ -261,6 +366,7 @@ paths:
         "200": { description: The entry., content: { application/json: { schema: { $ref: "#/components/schemas/RevisedEntry" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
+      operationId: putEntry
       summary: Set a plain entry
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
@@ -271,19 +377,22 @@ paths:
             schema: { type: object, properties: { value: { type: string } }, required: [value], additionalProperties: false }
       responses: *write
     delete:
-      summary: Delete a plain entry, or all keys of a forgotten cluster
+      operationId: deleteEntry
+      summary: Delete a plain entry, or all keys of a removed cluster
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       responses: *write
-  /v1/failovers:
+  /v1/history:
     get:
-      summary: The latest failovers, newest first, with the time of delivery to each store of each node
+      operationId: getHistory
+      summary: The latest changes of master, newest first, with the time of delivery to each store of each node
       x-role: read
       responses:
-        "200": { description: At most 1000., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Failover" } } } } }
+        "200": { description: At most 1000., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/MasterChange" } } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/leader:
     post:
+      operationId: transferLeadership
       summary: Transfer leadership to another member
       x-role: write
       requestBody:
@@ -296,6 +405,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/snapshots:
     post:
+      operationId: takeSnapshot
       summary: Take a snapshot on this node
       x-role: write
       responses:
@@ -303,6 +413,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/snapshots/newest:
     get:
+      operationId: getNewestSnapshot
       summary: Download a snapshot, for a backup
       x-role: admin
       responses:
@@ -312,12 +423,14 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/members:
     get:
+      operationId: listMembers
       summary: The members of the group
       x-role: read
       responses:
         "200": { description: Sorted by id., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Member" } } } } }
         default: { $ref: "#/components/responses/Problem" }
     post:
+      operationId: addMember
       summary: Add a member
       x-role: admin
       requestBody:
@@ -335,6 +448,7 @@ paths:
   /v1/members/{id}:
     parameters: [{ name: id, in: path, required: true, schema: { type: string } }]
     put:
+      operationId: updateMember
       summary: Replace a member by a node with an empty disk
       x-role: admin
       requestBody:
@@ -348,17 +462,20 @@ paths:
               additionalProperties: false
       responses: *members
     delete:
+      operationId: removeMember
       summary: Remove a member
       x-role: admin
       responses: *members
   /v1/tokens:
     get:
+      operationId: listTokens
       summary: The tokens of the group, and those in this node's tokens file
       x-role: admin
       responses:
         "200": { description: Without their secrets., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Token" } } } } }
         default: { $ref: "#/components/responses/Problem" }
     post:
+      operationId: createToken
       summary: Create a token that is valid on every node
       x-role: admin
       requestBody:
@@ -370,7 +487,7 @@ paths:
               properties:
                 name: { type: string }
                 role: { enum: [read, write, admin] }
-                clusters: { type: array, minItems: 1, items: { type: string }, description: "Aliases, or beginnings of aliases with *; without this field, the token can change all clusters." }
+                clusters: { type: array, minItems: 1, items: { type: string }, description: "Aliases, or prefixes that end with *; without this field, the token can change all clusters." }
                 expiresIn: { type: string, description: "For example 90d; without this field, it does not expire." }
                 hash: { type: string, description: "As in a tokens file. Without it, the node creates the secret." }
               required: [name, role]
@@ -389,6 +506,7 @@ paths:
   /v1/tokens/{name}:
     parameters: [{ name: name, in: path, required: true, schema: { type: string } }]
     delete:
+      operationId: revokeToken
       summary: Revoke a token on all nodes, also one in their tokens files
       x-role: admin
       responses:
@@ -404,6 +522,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/epoch:
     get:
+      operationId: getEpoch
       summary: The group's epoch, and those in this node's stores
       x-role: read
       parameters: [{ name: timeout, in: query, description: "Timeout for each store; at most 60s.", schema: { type: string, default: 5s } }, { name: everywhere, in: query, description: Include the stores of the other members., schema: { type: boolean, default: false } }]
@@ -411,6 +530,7 @@ paths:
         "200": { description: By store., content: { application/json: { schema: { $ref: "#/components/schemas/Epoch" } } } }
         default: { $ref: "#/components/responses/Problem" }
     put:
+      operationId: raiseEpoch
       summary: Raise the epoch, so that this group's revisions are newer than those of an earlier group
       x-role: admin
       requestBody:
@@ -422,6 +542,7 @@ paths:
   /v1/stores/{store}/adopt:
     parameters: [{ name: store, in: path, required: true, schema: { type: string } }]
     post:
+      operationId: adoptStore
       summary: Adopt a store of this node that another group owns
       x-role: admin
       responses:
@@ -431,6 +552,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/reload:
     post:
+      operationId: reload
       summary: Reload this node's configuration file, and apply changes that need no restart
       x-role: admin
       responses:
@@ -447,6 +569,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/events:
     get:
+      operationId: streamEvents
       summary: Live changes of this node (server-sent events)
       description: >-
         The first event, hello, is the response of GET /v1/node. The others are leader {leader, term, hasQuorum}; master
@@ -459,6 +582,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/pending:
     get:
+      operationId: listPending
       summary: Write sets that are not delivered yet, for each store of each node; at most 1000 for each store
       x-role: read
       responses:
@@ -476,6 +600,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /v1/openapi.yaml:
     get:
+      operationId: getOpenApi
       summary: This document
       x-role: none
       security: []
@@ -483,17 +608,19 @@ paths:
         "200": { description: YAML., content: { application/yaml: { schema: { type: string } } } }
   /health/live:
     get: &health
+      operationId: checkLive
       summary: 200 or 503, for load balancers and supervisors
       x-role: none
       security: []
       responses:
         "200": { description: "Yes.", content: { text/plain: { schema: { type: string } } } }
         "503": { description: "No.", content: { text/plain: { schema: { type: string } } } }
-  /health/ready: { get: *health }
-  /health/leader: { get: *health }
+  /health/ready: { get: { <<: *health, operationId: checkReady } }
+  /health/leader: { get: { <<: *health, operationId: checkLeader } }
   /health/master/{alias}/{master}:
     parameters: [{ $ref: "#/components/parameters/alias" }, { name: master, in: path, required: true, description: "host:port", schema: { type: string } }]
     get:
+      operationId: checkMaster
       summary: Whether a server is the master of a cluster, for the agent check of a proxy
       x-role: read
       responses:
@@ -503,6 +630,7 @@ paths:
         default: { $ref: "#/components/responses/Problem" }
   /metrics:
     get:
+      operationId: getMetrics
       summary: Metrics for Prometheus
       x-role: read
       responses:
@@ -538,10 +666,11 @@ components:
         outcome: { enum: [refused, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
         problems: { description: "Errors in the configuration file, or the blockers of a switchover or failover.", type: array, items: { type: string } }
-        alias: { description: "With blockers; this field and the next three are as in Switch.", type: string }
+        alias: { description: "With blockers; this field and the next four are as in ReparentResult.", type: string }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { type: [string, "null"] }
-        lost: { type: integer }
+        blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
+        lostTransactions: { type: integer }
       required: [type, title, status, detail, next]
       additionalProperties: false
     Entry:
@@ -569,6 +698,8 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         unreachable: { type: array, items: { type: string } }
         warnings: { type: array, items: { type: string } }
+        cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
+        pausedUntil: { description: After pausing or resuming all clusters., $ref: "#/components/schemas/Deadline" }
       required: [revision, outcome, changed, entries, delivered]
       additionalProperties: false
     Cluster:
@@ -579,12 +710,11 @@ components:
         master: { $ref: "#/components/schemas/HostPort" }
         revision: { $ref: "#/components/schemas/Revision" }
         blank: { $ref: "#/components/schemas/Blank" }
-        kind: { type: string, description: "Type of database, if the cluster is watched." }
-        watched: { type: array, description: "Its servers, if the cluster is watched.", items: { $ref: "#/components/schemas/HostPort" } }
-        condition: { type: string, description: "If the cluster is watched; none if its master is published." }
+        monitoring: { $ref: "#/components/schemas/Monitoring" }
+        condition: { type: string, description: "If the cluster is monitored; none if its master is published." }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
-        message: { type: string, description: "What is seen, and what to do." }
+        message: { type: string, description: "The symptom and the next step." }
         command: { $ref: "#/components/schemas/Command" }
         proposal: { $ref: "#/components/schemas/Proposal" }
         quorum: { $ref: "#/components/schemas/Quorum" }
@@ -594,7 +724,7 @@ components:
       required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered]
       additionalProperties: false
     Severity:
-      description: "critical: applications cannot write, or nobody knows where. warning: they can, but the next failure can cost more."
+      description: "critical: applications cannot write, or the master is unknown. warning: they can, but redundancy is reduced."
       enum: [ok, warning, critical]
     Command: { description: "A complete command that helps; empty if there is none.", type: string }
     Statement:
@@ -606,78 +736,107 @@ components:
         command: { $ref: "#/components/schemas/Command" }
       required: [severity, text, advice, command]
       additionalProperties: false
-    Blank: { type: boolean, description: "Whether the keys are empty, because the master is gone." }
+    Blank: { type: boolean, description: "Whether the keys are empty, because the master is dead." }
     Proposal: { description: "The new master that the nodes agree on, until it is published.", type: [string, "null"] }
-    Watch:
+    Deadline: { description: "null if there is none, or it has passed.", type: [string, "null"], format: date-time }
+    Monitoring:
+      description: Settings and restrictions of a monitored cluster.
       type: object
       properties:
         kind: { enum: [mysql, postgresql] }
+        servers: *servers
+        dataCentres: { description: Declared data centre by server., type: object, additionalProperties: { type: string } }
+        autoFailover: { type: boolean }
+        suspended: { description: "Automatic failover was turned off because the master's commits no longer waited for semi-sync ACKs.", type: boolean }
+        maxDataLoss: { description: "A time such as 5s; null if no acknowledged write may be lost.", type: [string, "null"] }
+        noPromote: *servers
+        prefer: *servers
+        sameDcOnly: { type: boolean }
+        cooldownUntil: { $ref: "#/components/schemas/Deadline" }
+        pausedUntil: { description: "The later of the cluster's pause and that of all clusters.", $ref: "#/components/schemas/Deadline" }
+        maintenance:
+          type: array
+          items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
+      required: [kind, servers, dataCentres, autoFailover, suspended, maxDataLoss, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      additionalProperties: false
+    Topology:
+      type: object
+      properties:
         master: { $ref: "#/components/schemas/HostPort" }
         condition: { type: string }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
-        message: { type: string, description: "What is seen, and what to do." }
+        message: { type: string, description: "The symptom and the next step." }
         command: { $ref: "#/components/schemas/Command" }
         proposal: { $ref: "#/components/schemas/Proposal" }
         blank: { $ref: "#/components/schemas/Blank" }
-        automaticFailover: { type: boolean }
-        mayLose: { description: "Writes that an automatic failover may lose, as a time; null for none.", type: [string, "null"] }
-        failoverWaitsUntil: { description: "Until then, a person must confirm the next automatic failover.", type: [string, "null"], format: date-time }
-        pausedUntil: { description: "Until then, there is no automatic failover; null for no pause.", type: [string, "null"], format: date-time }
-        next: { description: "The server that an automatic failover would choose first; null for none.", type: [string, "null"] }
-        nextReason: { type: string, description: Why it comes first; empty if others are as good. }
-        prefer: { type: array, items: { $ref: "#/components/schemas/HostPort" } }
-        onlyHere: { type: boolean }
-        waitsFor: { type: string, description: "What delays a move, or an automatic failover; empty if nothing does." }
-        move: { $ref: "#/components/schemas/Move" }
+        monitoring: { $ref: "#/components/schemas/Monitoring" }
+        candidate: { description: "The server that an automatic failover would promote if all were equally up to date; null for none.", type: [string, "null"] }
+        candidateReason: { type: string, description: Why it ranks first; empty if nothing distinguishes it. }
+        blocker: { type: string, description: "What a running switchover or failover, or an automatic failover that is due, waits for; empty if nothing." }
+        lastOperation: { $ref: "#/components/schemas/Operation" }
         servers:
           type: array
           items:
             type: object
             properties:
               server: { $ref: "#/components/schemas/HostPort" }
-              eligible: { type: boolean, description: Whether it can replace the master. }
-              obstacle: { type: string, description: Why it cannot; empty if it can. }
-              known: { type: boolean, description: "Whether the group knows it as a replica of the master, so that its promotion counts." }
+              dataCentre: { description: "As declared; null if it is not.", type: [string, "null"] }
+              eligible: { type: boolean, description: Whether it can be promoted. }
+              blocker: { type: string, description: Why it cannot; empty if it can. }
+              known: { type: boolean, description: "Whether it is recorded as a replica of the master, so that its promotion by another tool is accepted." }
               lagSeconds: { type: [integer, "null"] }
-              place: { description: "The node that is next to it; null if another one is as near.", type: [string, "null"] }
-              observations: { description: By node., type: object, additionalProperties: { $ref: "#/components/schemas/Observation" } }
-            required: [server, eligible, obstacle, known, lagSeconds, place, observations]
+              probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
+            required: [server, dataCentre, eligible, blocker, known, lagSeconds, probes]
             additionalProperties: false
-      required: [kind, master, condition, severity, since, message, command, proposal, blank, automaticFailover, mayLose, failoverWaitsUntil, pausedUntil, next, nextReason, prefer, onlyHere, waitsFor, servers]
+      required: [master, condition, severity, since, message, command, proposal, blank, monitoring, candidate, candidateReason, blocker, servers]
       additionalProperties: false
-    Move:
-      description: The last move of the master.
+    Operation:
+      description: The last switchover or failover, unless another master was published since.
       type: object
       properties:
+        kind: { enum: [switchover, failover] }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { $ref: "#/components/schemas/HostPort" }
-        phase: { enum: [closing, opening, done] }
+        phase: { enum: [demoting, promoting, done] }
         reason: { type: string }
-        differing: { description: "Servers with writes that the new master lacks; build them anew.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
-      required: [from, to, phase, reason, differing]
+        errantServers: { description: "Servers with errant transactions, which could not rejoin; rebuild them.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+      required: [kind, from, to, phase, reason, errantServers]
       additionalProperties: false
-    Switch:
+    ReparentResult:
       type: object
       properties:
         alias: { type: string }
         from: { $ref: "#/components/schemas/HostPort" }
-        to: { type: [string, "null"] }
+        to: { type: [string, "null"], description: "Null if no replica can be promoted." }
+        blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
+        lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received." }
         reason: { type: string }
         revision: { type: integer }
-        problems: { type: array, items: { type: string } }
-        lost: { type: integer, description: "Transactions of a dead master that the new one lacks, as far as the node has seen." }
-      required: [alias, from, to]
+      required: [alias, from, to, blockers, lostTransactions]
       additionalProperties: false
-    Observation:
+    Blocker:
       type: object
       properties:
-        state: &serverState { enum: [seen, gone, unclear, not_asked] }
+        name:
+          enum: [unmonitored, unsupported-database, missing-login, switchover-running, no-candidate, invalid-candidate, possible-data-loss,
+            master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
+            duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
+            suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
+            replication-settings, missing-plugin, missing-privileges, older-version]
+        message: { type: string }
+        ignorable: { type: boolean, description: "Whether ignore (switchover) or force (failover) overrides it." }
+      required: [name, message, ignorable]
+      additionalProperties: false
+    ProbeResult:
+      type: object
+      properties:
+        state: &serverState { enum: [reachable, unreachable, failed, not_probed] }
         writable: { type: boolean }
         source: { type: [string, "null"] }
         receiving: { type: boolean }
-        ageMillis: { type: integer, description: Time since the server was asked. }
-        sinceMillis: { type: integer, description: Time since it has been like this. }
+        ageMillis: { type: integer, description: Time since the probe. }
+        sinceMillis: { type: integer, description: Time since the result last changed. }
         note: { type: string }
       required: [state, writable, source, receiving, ageMillis, sinceMillis, note]
       additionalProperties: false
@@ -692,10 +851,11 @@ components:
         note: { type: string }
       required: [server, state, writable, source, receiving, note]
       additionalProperties: false
-    Failover:
+    MasterChange:
       type: object
       properties:
         cluster: { type: string }
+        kind: { enum: [published, detected, switchover, failover] }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { $ref: "#/components/schemas/HostPort" }
         reason: { type: string }
@@ -704,7 +864,7 @@ components:
         time: { type: string, format: date-time }
         delivered: { type: object, additionalProperties: { type: object, additionalProperties: { type: [string, "null"] } } }
         unreachable: { type: array, items: { type: string } }
-      required: [cluster, from, to, reason, by, revision, time, delivered, unreachable]
+      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable]
       additionalProperties: false
     Member:
       type: object
@@ -745,7 +905,7 @@ components:
     Epoch:
       type: object
       properties:
-        cluster: { type: string }
+        group: { type: string }
         epoch: { type: integer }
         stores: &storeEpochs
           type: object
@@ -758,7 +918,7 @@ components:
           description: For each other member, its stores in the same format, or the problem that prevented reading them.
           type: object
           additionalProperties: { type: object, properties: { stores: *storeEpochs, problem: { type: string } }, additionalProperties: false }
-      required: [cluster, epoch, stores]
+      required: [group, epoch, stores]
       additionalProperties: false
     Store:
       type: object
@@ -781,7 +941,7 @@ components:
       type: object
       properties:
         id: { type: string }
-        cluster: { type: string }
+        group: { type: string }
         version: { type: string }
         role: { enum: [leader, follower, candidate, inactive] }
         standing: { enum: [joining, member, removed, superseded] }
@@ -813,7 +973,7 @@ components:
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         stores: { type: array, items: { $ref: "#/components/schemas/Store" } }
         reachable: { const: true }
-      required: [id, cluster, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, formatLevel, supportedFormatLevel, epoch, stateDigest, delivering, mastersWithoutAddress, warnings, members, stores]
+      required: [id, group, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, formatLevel, supportedFormatLevel, epoch, stateDigest, delivering, mastersWithoutAddress, warnings, members, stores]
       additionalProperties: false
     ReachableNode:
       $ref: "#/components/schemas/Node"

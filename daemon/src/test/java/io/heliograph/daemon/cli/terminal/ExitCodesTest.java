@@ -46,7 +46,7 @@ class ExitCodesTest {
     void when_the_server_responds_with_an_error_then_its_message_is_printed_and_the_status_sets_the_exit_code(
             int status, int exitCode) {
         server.respond(status, "{\"detail\":\"the server's own words\"}");
-        Run.at(server, "failover", "a", "db1:1").expectFailure(exitCode, "the server's own words");
+        Run.at(server, "publish", "a", "db1:1").expectFailure(exitCode, "the server's own words");
     }
 
     @Test
@@ -63,7 +63,7 @@ class ExitCodesTest {
     void when_the_server_is_down_then_reads_and_writes_exit_with_3() throws Exception {
         String url = closedPort();
         Run.atUrl(url, "cluster", "list").expectFailure(3, url + " cannot be reached", "is the server running?");
-        Run.atUrl(url, "failover", "a", "db1:1").expectFailure(3, url + " cannot be reached");
+        Run.atUrl(url, "publish", "a", "db1:1").expectFailure(3, url + " cannot be reached");
     }
 
     @Test
@@ -87,7 +87,7 @@ class ExitCodesTest {
         Run.at(server, "cluster", "list").expectFailure(3, "broke");
         server.requests.clear();
         try (FakeServer other = new FakeServer()) {
-            Run.atUrl(server.url() + "," + other.url(), "failover", "a", "db1:1")
+            Run.atUrl(server.url() + "," + other.url(), "publish", "a", "db1:1")
                     .expectFailure(4, "the write may or may not have happened");
             assertThat(other.requests).isEmpty();
         }
@@ -111,9 +111,9 @@ class ExitCodesTest {
                 "--nosuch",
                 "cluster",
                 "cluster nosuch",
-                "cluster set",
-                "cluster set a",
-                "cluster set a b c",
+                "cluster add",
+                "cluster add a",
+                "cluster add a b c",
                 "cluster list --output xml",
                 "status --timeout 0",
                 "status --timeout soon",
@@ -123,7 +123,7 @@ class ExitCodesTest {
                 "-c discover",
                 "-c",
                 "kv get",
-                "failover a",
+                "publish a",
                 "snapshot",
                 "leader transfer",
                 "submit a b"
@@ -134,7 +134,7 @@ class ExitCodesTest {
 
     @Test
     void when_an_argument_is_missing_then_the_error_names_it_and_the_help() {
-        Run.of("cluster", "set", "a").expectFailure(2, "MASTER", "see heliograph cluster set --help");
+        Run.of("cluster", "add", "a").expectFailure(2, "MASTER", "see heliograph cluster add --help");
         Run.of("-c", "discover")
                 .expectFailure(2, "-c supports submit-masters-to-kv-stores, raft-leader, ", ", not 'discover'");
         Run.of().expectFailure(2, "missing command; see heliograph --help");
@@ -153,7 +153,7 @@ class ExitCodesTest {
     void when_a_configuration_is_checked_then_it_exits_with_0_or_with_2_and_a_line_per_problem() throws Exception {
         Path file = directory.resolve("h.yaml");
         Run.of("check-config", "-f", file.toString()).expectFailure(2, "there is no such file");
-        Files.writeString(file, "cluster: orders\nnode: {id: dc1, data-dir: d}\nraft: {listen: x}\n");
+        Files.writeString(file, "group: orders\nnode: {id: dc1, data-dir: d}\nraft: {listen: x}\n");
         Run bad = Run.of("check-config", "-f", file.toString());
         assertThat(bad.exitCode()).isEqualTo(2);
         assertThat(bad.err().lines())
@@ -164,7 +164,7 @@ class ExitCodesTest {
         Files.writeString(
                 file,
                 """
-                cluster: orders
+                group: orders
                 node: {id: dc1, data-dir: d}
                 raft:
                   listen: "127.0.0.1:1"
@@ -172,7 +172,7 @@ class ExitCodesTest {
                 http: {listen: "127.0.0.1:2"}
                 """);
         Run.of("check-config", "-f", file.toString())
-                .expectDone(file + ": valid; node dc1 of cluster orders, 1 members, 0 stores besides the internal one");
+                .expectDone(file + ": valid; node dc1 of group orders, 1 members, 0 stores besides the internal one");
     }
 
     @Test

@@ -2,8 +2,7 @@ package io.heliograph.daemon.http.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Command;
-import io.heliograph.command.Watch;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
@@ -74,7 +73,7 @@ class OrchestratorApiTest {
         assertThat(node.log.appended()).isEqualTo(1);
     }
 
-    /** Hooks do so after a failover, which can be before the successor is published. */
+    /** Hooks do so after a failover, which can be before the new master is published. */
     @Test
     void when_a_server_is_forgotten_then_its_cluster_stays() {
         node.state.setMaster("lab1", "db1:3311");
@@ -90,8 +89,7 @@ class OrchestratorApiTest {
     void when_a_script_begins_a_downtime_then_the_server_is_in_maintenance_until_the_end() {
         node.state.setMaster("lab1", "db1:3311");
         HostPort replica = HostPort.parse("db2:3311");
-        node.state.apply(
-                new Command.WatchCluster("lab1", Watch.Kind.MYSQL, List.of(HostPort.parse("db1:3311"), replica)));
+        node.monitor("lab1", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3311"), replica));
         assertThat(node.client.get("/api/begin-downtime/db2/3311/me/reboot/30m").status())
                 .isEqualTo(200);
         assertThat(pausedUntil(replica)).isPositive();
@@ -112,12 +110,12 @@ class OrchestratorApiTest {
                 .clusters()
                 .get("lab1")
                 .orElseThrow()
-                .wishes()
+                .restrictions()
                 .pausedUntil(server);
     }
 
     @Test
-    void when_monitoring_asks_for_instances_then_it_gets_the_master_of_a_cluster_that_nobody_observes() {
+    void when_instances_are_listed_then_an_unmonitored_cluster_has_only_its_master() {
         node.state.setMaster("lab1", "db1:3311");
         node.state.setMaster("lab2", "db9:3311");
         assertThat(node.client.get("/api/all-instances").json()).hasSize(2);

@@ -155,7 +155,7 @@ class ApiServerTest {
             await().atMost(Patience.seconds(10)).until(() -> waiting.get() == slow.size());
             assertThat(new Client(port).call("POST", "/x", "").body()).isEqualTo("here");
             assertThat(new Client(port).call("POST", "/ask/c7", "").detail())
-                    .contains("another request of yours asks the servers");
+                    .contains("another of your requests is still querying the servers");
             answered.countDown();
             for (Socket each : slow) {
                 each.setSoTimeout((int) Patience.seconds(20).toMillis());
@@ -169,7 +169,7 @@ class ApiServerTest {
         }
     }
 
-    /** Nobody needs a credential for them. */
+    /** Open paths need no credentials. */
     @Test
     void when_open_paths_get_large_bodies_that_never_end_then_other_requests_have_memory() throws Exception {
         int port = FreePorts.next();
@@ -269,7 +269,7 @@ class ApiServerTest {
                 Socket socket = new Socket("127.0.0.1", port);
                 silent.add(socket);
                 write(socket, "GET /list HTTP/1.1\r\nHost: localhost\r\n\r\n");
-                // the first byte tells that its response has the memory
+                // the first byte shows that memory is reserved for its response
                 return socket.getInputStream().read() >= 0
                         && client.get("/list").status() == 503;
             });

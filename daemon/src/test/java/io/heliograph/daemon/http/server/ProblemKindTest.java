@@ -83,7 +83,7 @@ class ProblemKindTest {
         assertThat(response.header())
                 .matches(
                         switch (kind) {
-                            case METHOD_NOT_ALLOWED -> "DELETE, GET, OPTIONS, PUT|DELETE, GET, HEAD, OPTIONS, PUT";
+                            case METHOD_NOT_ALLOWED -> "DELETE, GET, OPTIONS, PUT|DELETE, GET, HEAD, OPTIONS, PATCH, PUT";
                             case TOO_MANY_FAILURES -> "[1-9][0-9]*";
                             case NOT_AUTHENTICATED -> "Bearer realm=\"heliograph\"";
                             default -> "";
@@ -101,7 +101,7 @@ class ProblemKindTest {
     @EnumSource
     void when_a_kind_is_listed_in_the_docs_then_status_title_and_next_step_are_the_same(ProblemKind kind)
             throws Exception {
-        Path document = Path.of("../docs/errors.md");
+        Path document = Path.of("../docs/reference/errors.md");
         JsonNode body = new ObjectMapper().readTree(kind.response("x").body());
         String type = body.path("type").asText();
         assertThat(Files.readAllLines(document))
@@ -142,7 +142,7 @@ class ProblemKindTest {
             case UNKNOWN_STORE -> post("/v1/stores/nosuch/adopt", "");
             case UNKNOWN_MEMBER -> post("/v1/leader", "{\"to\":\"nosuch\"}");
             case UNKNOWN_TOKEN -> Response.of(node.client.call("DELETE", "/v1/tokens/nosuch", ""));
-            case METHOD_NOT_ALLOWED -> Response.of(node.client.call("PATCH", "/v1/clusters/orders", ""), "Allow");
+            case METHOD_NOT_ALLOWED -> Response.of(node.client.call("POST", "/v1/clusters/orders", ""), "Allow");
             case NOT_JSON -> Response.of(
                     node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Content-Type", "text/plain")));
             case TOO_LARGE -> put("x".repeat(2_000_000));
@@ -186,7 +186,8 @@ class ProblemKindTest {
 
     private Response conflict() {
         assertThat(put(MASTER).status()).isEqualTo(200);
-        return post("/v1/clusters/orders/failover", "{\"master\":\"db2:3306\",\"expected\":\"db3:3306\"}");
+        return Response.of(node.client.call(
+                "PUT", "/v1/clusters/orders/master", "{\"master\":\"db2:3306\",\"expected\":\"db3:3306\"}"));
     }
 
     /** Breaks the node's log, store or configuration file. */

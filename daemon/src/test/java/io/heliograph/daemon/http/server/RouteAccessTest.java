@@ -97,6 +97,19 @@ public class RouteAccessTest {
         return node.client.call(method, path, "", Map.of("Authorization", "Bearer " + caller + ".secret"));
     }
 
+    @Test
+    void when_the_role_write_names_a_server_to_log_in_to_or_to_trust_then_it_is_rejected() {
+        Map<String, String> writer = Map.of("Authorization", "Bearer writer.secret");
+        String add = "{\"master\":\"db1:3306\",\"servers\":[\"db2:3306\"]}";
+        assertThat(node.client.call("PUT", "/v1/clusters/fresh", add, writer).status())
+                .isEqualTo(403);
+        assertThat(node.client
+                        .call("POST", "/v1/clusters/fresh/acknowledge", "{\"server\":\"db2:3306\"}", writer)
+                        .status())
+                .isEqualTo(403);
+        assertThat(send("GET", "/v1/clusters/fresh", "reader").status()).isEqualTo(404);
+    }
+
     private static String example(String pattern) {
         return pattern.replace("{alias}", "nosuch").replace("{code}", "503").replaceAll("\\{[a-z]+\\*?}", "nosuch");
     }

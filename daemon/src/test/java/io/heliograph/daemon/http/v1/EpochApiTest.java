@@ -43,7 +43,7 @@ class EpochApiTest {
     void when_a_store_was_written_by_an_earlier_group_then_raising_the_epoch_ends_the_fencing() {
         node.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
         node.store.write(new WriteSet(Revision.of(6, 99), List.of(new Entry(KEY, "old:1"))));
-        node.client.call("POST", "/v1/clusters/a/failover", "{\"master\":\"db2:3306\"}");
+        node.client.call("PUT", "/v1/clusters/a/master", "{\"master\":\"db2:3306\"}");
         await().atMost(Patience.seconds(10)).until(() -> node.client
                 .get("/v1/epoch")
                 .json()
@@ -53,7 +53,7 @@ class EpochApiTest {
                 .asBoolean());
         Reply shown = node.client.get("/v1/epoch");
         assertThat(shown.json().toString())
-                .isEqualTo("{\"cluster\":\"test\",\"epoch\":1,\"stores\":{\"internal\":"
+                .isEqualTo("{\"group\":\"test\",\"epoch\":1,\"stores\":{\"internal\":"
                         + "{\"epoch\":6,\"fenced\":true,\"owner\":\"test\",\"problem\":\"\"}}}");
 
         Reply raised = node.client.call("PUT", "/v1/epoch", "{\"atLeast\":7}");
@@ -115,7 +115,7 @@ class EpochApiTest {
     }
 
     @Test
-    void when_a_store_belongs_to_another_cluster_then_it_is_parked_until_it_is_adopted() {
+    void when_a_store_belongs_to_another_group_then_it_is_parked_until_it_is_adopted() {
         node.store.setOwner("billing");
         node.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
         await().atMost(Patience.seconds(10))

@@ -70,16 +70,16 @@ class HeadlineTest {
     }
 
     @Test
-    void when_nothing_is_wrong_then_the_headline_counts_the_masters_and_those_that_nobody_observes() {
+    void when_nothing_is_wrong_then_the_headline_counts_the_masters_and_the_unmonitored_ones() {
         expect(Severity.OK, "All is well: 3 data centres agree on 1 master");
         clusters.add(new Cluster("users", false, Optional.empty()));
-        expect(Severity.OK, "All is well: 3 data centres agree on 2 masters; 1 not observed");
+        expect(Severity.OK, "All is well: 3 data centres agree on 2 masters; 1 not monitored");
         assertThat(Headline.of(nodes, clusters).problems()).isEmpty();
     }
 
     @Test
     void when_a_master_is_dead_then_the_headline_ends_with_the_command_of_its_condition() {
-        clusters.add(cluster("billing", Condition.MASTER_GONE));
+        clusters.add(cluster("billing", Condition.DEAD_MASTER));
         expect(Severity.CRITICAL, "billing has no working master");
         Status status = clusters.get(1).status().orElseThrow();
         assertThat(worst().command()).isNotEmpty().isEqualTo(status.command("billing"));
@@ -95,7 +95,7 @@ class HeadlineTest {
 
     @Test
     void when_the_old_master_is_writable_then_the_headline_does_not_say_that_there_is_no_master() {
-        clusters.add(cluster("billing", Condition.SECOND_WRITABLE));
+        clusters.add(cluster("billing", Condition.SPLIT_BRAIN));
         expect(Severity.WARNING, "billing needs attention");
     }
 
@@ -116,7 +116,7 @@ class HeadlineTest {
     }
 
     @Test
-    void when_a_node_is_silent_or_starting_then_the_headline_names_it_and_not_its_stores() {
+    void when_a_node_is_unreachable_or_starting_then_the_headline_names_it_and_not_its_stores() {
         store(dc2).put("state", "down");
         dc2.put("delivering", false);
         expect(Severity.WARNING, "dc2 is starting");
@@ -137,9 +137,9 @@ class HeadlineTest {
         "parked, 0, denied, 0, WARNING, dc2/consul lags behind",
         "fenced, 0, newer, 0, CRITICAL, dc2/consul gets no new masters",
         "up, 0, no service, 0, WARNING, dc2/consul reports an error",
-        "up, 0, '', 2, WARNING, dc2/consul was changed by somebody else",
+        "up, 0, '', 2, WARNING, dc2/consul was changed by another client",
     })
-    void when_a_store_is_not_as_it_should_be_then_the_headline_says_what_that_means(
+    void when_a_store_is_unhealthy_then_the_headline_names_the_effect(
             String state, int lag, String error, int drifted, Severity severity, String text) {
         store(dc2)
                 .put("state", state)
@@ -154,7 +154,7 @@ class HeadlineTest {
     void when_there_are_several_problems_then_the_worst_comes_first_and_the_same_ones_are_one_sentence() {
         clusters.set(0, cluster("orders", Condition.NO_REPLICA));
         dc2.put("reachable", false);
-        Stream.of("a", "b", "c", "d").forEach(alias -> clusters.add(cluster(alias, Condition.MASTER_GONE)));
+        Stream.of("a", "b", "c", "d").forEach(alias -> clusters.add(cluster(alias, Condition.DEAD_MASTER)));
         expect(Severity.CRITICAL, "a, b, c and 1 more have no working master");
         Headline headline = Headline.of(nodes, clusters);
         assertThat(headline.worst().advice()).startsWith("a: ");

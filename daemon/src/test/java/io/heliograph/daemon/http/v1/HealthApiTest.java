@@ -60,7 +60,7 @@ class HealthApiTest {
     }
 
     @Test
-    void when_a_proxy_asks_for_the_master_then_only_a_node_without_current_knowledge_does_not_tell() throws Exception {
+    void when_a_proxy_checks_the_master_then_only_a_node_with_stale_state_responds_with_503() throws Exception {
         try (TestNode fresh = TestNode.alone()) {
             String master = "/health/master/orders/db1:3306";
             assertThat(fresh.client.get(master).status()).isEqualTo(503);

@@ -11,7 +11,7 @@ import io.heliograph.daemon.http.OpenApi.Operation;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.daemon.moves.FakeDatabase;
+import io.heliograph.daemon.reparent.FakeDatabase;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.List;
@@ -68,6 +68,14 @@ class OpenApiTest {
     }
 
     @Test
+    void when_a_client_is_generated_then_every_operation_has_an_id_of_its_own() {
+        assertThat(OpenApi.OPERATIONS)
+                .extracting(each -> each.definition().path("operationId").asText())
+                .doesNotHaveDuplicates()
+                .allMatch(id -> id.matches("[a-z][A-Za-z]+"));
+    }
+
+    @Test
     void when_the_document_has_a_reference_then_its_target_exists() {
         assertThat(OpenApi.DOCUMENT.findValuesAsText("$ref"))
                 .hasSizeGreaterThan(50)
@@ -95,7 +103,7 @@ class OpenApiTest {
                 .toList();
         try (TestNode node = TestNode.alone()) {
             node.state.setMaster("a", "db1:1");
-            call(node, "PUT", "/v1/clusters/a/watch", "{'servers':['db1:1','db2:1']}", 200);
+            call(node, "PATCH", "/v1/clusters/a", "{'addServers':['db1:1','db2:1']}", 200);
             assertThat(withBody).isNotEmpty().allSatisfy(operation -> {
                 String path = operation.template().replaceAll("\\{\\w+}", "a");
                 String detail = call(node, operation.method(), path, "[]", 400)
@@ -130,15 +138,17 @@ class OpenApiTest {
             Trio.takeDown(trio.dc2);
             trio.setMaster("orders", "db1:1");
             call(node, "PUT", "/v1/clusters/orders?wait=local&timeout=30s", "{'master':'db2:1'}", 200);
-            call(node, "POST", "/v1/clusters/orders/failover", "{'master':'db3:1','reason':'x'}", 200);
-            call(node, "POST", "/v1/clusters/orders/failover", "{'master':'db4:1','expected':'db9:1'}", 409);
+            call(node, "PUT", "/v1/clusters/orders/master", "{'master':'db3:1','reason':'x'}", 200);
+            call(node, "PUT", "/v1/clusters/orders/master", "{'master':'db4:1','expected':'db9:1'}", 409);
             call(node, "POST", "/v1/clusters/orders/submit", "", 200);
             call(node, "POST", "/v1/submit", "", 200);
+            call(node, "POST", "/v1/clusters/orders/rename", "{'alias':'shop'}", 200);
+            call(node, "POST", "/v1/clusters/shop/rename", "{'alias':'orders'}", 200);
             call(node, "PUT", "/v1/kv/plain/key", "{'value':'2'}", 200);
             call(node, "POST", "/v1/tokens", "{'name':'ci','role':'write','clusters':['a*'],'expiresIn':'1d'}", 200);
             trio.dc3.log.close();
             for (String path : List.of(
-                    "nodes", "clusters", "kv", "kv?store=internal", "failovers", "members", "pending", "tokens")) {
+                    "nodes", "clusters", "kv", "kv?store=internal", "history", "members", "pending", "tokens")) {
                 assertThat(get(node, "/v1/" + path)).as(path).isNotEmpty();
             }
             for (String path : List.of(
@@ -177,34 +187,45 @@ class OpenApiTest {
             call(
                     node,
                     "PUT",
-                    orders + "/watch",
-                    "{" + servers + ",'failover':true,'mayLose':'5s','prefer':['" + two.address() + "']}",
+                    orders,
+                    "{'master':'" + one.address() + "'," + servers + ",'dataCentres':{'" + one.address() + "':'dc1'}}",
                     200);
+            call(
+                    node,
+                    "PATCH",
+                    orders,
+                    "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
+                    200);
+            call(node, "POST", orders + "/acknowledge", "", 200);
+            call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
+            for (String path : List.of(orders + "/maintenance/" + three.address(), orders + "/pause", "/v1/pause")) {
+                call(node, "DELETE", path, "", 200);
+            }
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
-            awaitWatch(node, "/next", two.address().toString());
-            call(node, "POST", orders + "/observe", "{'master':'" + one.address() + "'}", 200);
-            call(node, "POST", orders + "/switch", "{'check':true}", 200);
-            assertThat(call(node, "POST", orders + "/switch", "{'to':'db9:1'}", 409)
-                            .path("problems"))
+            awaitTopology(node, "/candidate", two.address().toString());
+            call(node, "POST", orders + "/promotion", "{'master':'" + one.address() + "'}", 200);
+            call(node, "POST", orders + "/switchover", "{'dryRun':true}", 200);
+            assertThat(call(node, "POST", orders + "/switchover", "{'candidate':'db9:1'}", 409)
+                            .path("blockers"))
                     .isNotEmpty();
-            call(node, "POST", orders + "/switch", "{'to':'" + two.address() + "'}", 200);
-            awaitWatch(node, "/move/phase", "done");
-            awaitWatch(node, "/condition", "none");
+            call(node, "POST", orders + "/switchover", "{'candidate':'" + two.address() + "'}", 200);
+            awaitTopology(node, "/lastOperation/phase", "done");
+            awaitTopology(node, "/condition", "none");
 
             two.down();
-            awaitWatch(node, "/condition", "master-gone");
+            awaitTopology(node, "/condition", "dead-master");
             assertThat(get(node, "/v1/status").path("problems")).isNotEmpty();
             get(node, orders);
-            call(node, "POST", orders + "/switch", "{'masterIsOff':true}", 200);
-            assertThat(get(node, "/v1/failovers")).hasSize(2);
-            call(node, "DELETE", orders + "/watch", "", 200);
+            call(node, "POST", orders + "/failover", "{}", 200);
+            assertThat(get(node, "/v1/history")).hasSize(2);
+            call(node, "PATCH", orders, "{'monitor':false}", 200);
         }
     }
 
-    private void awaitWatch(TestNode node, String field, String value) {
+    private void awaitTopology(TestNode node, String field, String value) {
         await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
-                        get(node, "/v1/clusters/orders/watch").at(field).asText())
+                        get(node, "/v1/clusters/orders/topology").at(field).asText())
                 .isEqualTo(value));
     }
 

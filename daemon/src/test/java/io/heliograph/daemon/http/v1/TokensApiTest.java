@@ -81,7 +81,7 @@ class TokensApiTest {
         assertThat(call("DELETE", "/v1/tokens/hook", ADMINS, "").status()).isEqualTo(404);
     }
 
-    /** Their files still have it: nobody has to visit each node. */
+    /** The token stays in their files, so the operator need not edit each node. */
     @Test
     void when_a_token_of_the_tokens_files_is_revoked_then_all_nodes_reject_it() {
         assertThat(call("DELETE", "/v1/tokens/admin", ADMINS, "").detail())

@@ -5,10 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverWishes;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.Watch;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -19,13 +15,9 @@ import io.heliograph.raft.RaftRole;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Statuses and bodies of {@code /v1} on a leader. */
 class V1ApiTest {
@@ -70,16 +62,17 @@ class V1ApiTest {
             + "{\"key\":\"mysql/master/orders/ipv6\",\"value\":\"\"}]";
 
     @Test
-    void when_a_cluster_is_put_then_it_is_committed_and_shown() {
-        expect(
-                register(),
-                200,
-                "{\"revision\":FIRST,\"outcome\":\"committed\",\"changed\":true,\"entries\":" + ENTRIES
-                        + ",\"delivered\":{\"dc1\":{\"internal\":false}}}");
+    void when_a_cluster_is_added_then_it_is_committed_and_shown() {
         String shown =
                 "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"blank\":false,"
                         + AGE
                         + ",\"entries\":" + ENTRIES + ",\"delivered\":{\"dc1\":{\"internal\":false}}}";
+
+        expect(
+                register(),
+                200,
+                "{\"revision\":FIRST,\"outcome\":\"committed\",\"changed\":true,\"entries\":" + ENTRIES
+                        + ",\"delivered\":{\"dc1\":{\"internal\":false}},\"cluster\":" + shown + "}");
         expect(client.get("/v1/clusters/orders"), 200, shown);
         expect(client.get("/v1/clusters"), 200, "[" + shown + "]");
         expect(client.get("/v1/clusters/"), 200, "[" + shown + "]");
@@ -94,39 +87,18 @@ class V1ApiTest {
         register();
         assertThat(headline()).isEqualTo("dc1 is starting");
         node.delivery.open();
-        await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master; 1 not observed"));
+        await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master; 1 not monitored"));
         node.caughtUp = false;
         assertThat(headline()).as("its state can be old").contains("0 masters");
     }
 
     /** orchestrator names a cluster without an alias by its old master. */
     @Test
-    void when_a_hook_names_a_watched_cluster_by_its_master_then_that_cluster_is_meant() {
+    void when_a_hook_names_a_monitored_cluster_by_its_master_then_that_cluster_is_meant() {
         register();
-        client.call("PUT", "/v1/clusters/orders/watch", "{\"servers\":[\"db1:3306\",\"db2:3306\"]}");
-        Reply reply = client.call("POST", "/v1/clusters/db1:3306/observe", "{\"master\":\"db2:3306\"}");
+        client.call("PATCH", "/v1/clusters/orders", "{\"addServers\":[\"db1:3306\",\"db2:3306\"]}");
+        Reply reply = client.call("POST", "/v1/clusters/db1:3306/promotion", "{\"master\":\"db2:3306\"}");
         assertThat(reply.json().path("detail").asText()).contains("'orders'");
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
-                    "servers":["db2:1","db3:1"]                            | do not include the master, db1:3306
-                    "servers":["db1:3306"]                                 | 2 to
-                    "servers":["db1:3306","db2:1"],"never":["db2:2"]       | do not include db2:2
-                    "servers":["db1:3306","db2:1"],"prefer":["db2:2"]      | do not include db2:2
-                    "servers":["db1:3306","db2:1"],"failover":true,"mayLose":"1s" | mayLose should be a time from 3s
-                    "servers":["db1:3306","db2:1"],"failover":true,"mayLose":"x"  | mayLose should be a time from 3s
-                    "servers":["db1:3306","db2:1"],"mayLose":"5s"                 | mayLose needs failover
-                    """)
-    void when_the_servers_of_a_cluster_are_wrong_then_none_is_watched(String fields, String problem) {
-        register();
-        Reply reply = client.call("PUT", "/v1/clusters/orders/watch", "{" + fields + "}");
-        assertThat(reply.status()).isEqualTo(400);
-        assertThat(reply.json().path("detail").asText()).contains(problem);
-        assertThat(client.get("/v1/clusters/orders/watch").status()).isEqualTo(404);
     }
 
     /** The next node may know more: this one may not even know that the cluster is watched. */
@@ -134,7 +106,7 @@ class V1ApiTest {
     void when_a_hook_calls_a_node_without_a_leader_then_it_is_told_to_call_another_one() {
         register();
         node.log.loseLeader();
-        Reply reply = client.call("POST", "/v1/clusters/orders/observe", "{\"master\":\"db2:3306\"}");
+        Reply reply = client.call("POST", "/v1/clusters/orders/promotion", "{\"master\":\"db2:3306\"}");
         assertThat(reply.status()).isEqualTo(503);
         assertThat(reply.json().path("outcome").asText()).isEqualTo("refused");
     }
@@ -143,10 +115,10 @@ class V1ApiTest {
     @Test
     void when_a_server_belonged_to_another_cluster_before_then_its_address_means_the_present_one() {
         register();
-        client.call("POST", "/v1/clusters/orders/failover", "{\"master\":\"db2:3306\"}");
+        client.call("PUT", "/v1/clusters/orders/master", "{\"master\":\"db2:3306\"}");
         client.call("PUT", "/v1/clusters/billing", "{\"master\":\"db1:3306\"}");
         for (int repeated = 0; repeated < 2; repeated++) {
-            client.call("POST", "/v1/clusters/db1:3306/failover", "{\"master\":\"db4:3306\",\"register\":true}");
+            client.call("PUT", "/v1/clusters/db1:3306/master", "{\"master\":\"db4:3306\",\"register\":true}");
             assertThat(client.get("/v1/clusters/billing").json().path("master").asText())
                     .isEqualTo("db4:3306");
             assertThat(client.get("/v1/clusters/orders").json().path("master").asText())
@@ -155,101 +127,19 @@ class V1ApiTest {
         assertThat(client.get("/v1/clusters").json()).hasSize(2);
     }
 
-    @Test
-    void when_a_cluster_is_watched_again_without_its_kind_then_that_stays() throws Exception {
+    private void monitoring() throws Exception {
         register();
-        client.call(
-                "PUT",
-                "/v1/clusters/orders/watch",
-                "{\"kind\":\"postgresql\",\"servers\":[\"db1:3306\",\"db2:3306\"]}");
-        client.call("PUT", "/v1/clusters/orders/watch", "{\"servers\":[\"db1:3306\",\"db3:3306\"]}");
-        assertThat(node.state.machine().state().clusters().watched())
-                .singleElement()
-                .extracting(cluster -> cluster.watch().orElseThrow().kind())
-                .isEqualTo(Watch.Kind.POSTGRESQL);
-    }
-
-    private void watch() throws Exception {
-        register();
-        client.call("PUT", "/v1/clusters/orders/watch", "{\"servers\":[\"db1:3306\",\"db2:3306\"]}");
-    }
-
-    @Test
-    void when_a_server_is_in_maintenance_then_its_cluster_is_found_and_the_pause_ends_by_itself() throws Exception {
-        watch();
-        assertThat(client.get("/v1/clusters?server=db2:3306").json()).hasSize(1);
-        assertThat(client.get("/v1/clusters?server=db3:3306").json()).isEmpty();
-        long until = Instant.parse("2024-01-01T02:00:00Z").toEpochMilli();
-        client.call("PUT", "/v1/clusters/orders/pause", "{\"server\":\"db2:3306\",\"for\":\"2h\"}");
-        FailoverWishes wishes = node.state
-                .machine()
-                .state()
-                .clusters()
-                .get("orders")
-                .orElseThrow()
-                .wishes();
-        assertThat(wishes.pausedUntil(HostPort.parse("db2:3306"))).isEqualTo(until);
-        assertThat(wishes.pausedUntil(null)).isZero();
-        client.call("PUT", "/v1/pause", "{\"for\":\"2h\"}");
-        assertThat(node.state.machine().state().pausedUntil()).isEqualTo(until);
-        client.call("PUT", "/v1/pause", "{\"for\":\"0s\"}");
-        assertThat(node.state.machine().state().pausedUntil()).isZero();
+        client.call("PATCH", "/v1/clusters/orders", "{\"addServers\":[\"db1:3306\",\"db2:3306\"]}");
     }
 
     @Test
     void when_failovers_are_paused_then_the_status_says_until_when() throws Exception {
-        watch();
+        monitoring();
         long now = System.currentTimeMillis();
-        node.state.apply(new Command.Pause("", null, now + 60_000, now));
-        node.state.apply(new Command.Pause("orders", HostPort.parse("db2:3306"), now + 60_000, now));
+        node.state.apply(new Command.Pause("", null, now + 60_000, now, ""));
+        node.state.apply(new Command.Pause("orders", HostPort.parse("db2:3306"), now + 60_000, now, ""));
         assertThat(client.get("/v1/status").json().path("pauses").toString())
-                .contains("automatic failovers are paused until 2", "db2:3306 is in maintenance until 2");
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
-                    /v1/pause                   | "for":"10s"                     | 400 | from 1m to 30d
-                    /v1/pause                   | "for":"soon"                    | 400 | not 'soon'
-                    /v1/clusters/orders/pause   |                                 | 400 | for
-                    /v1/clusters/orders/pause   | "for":"1h","server":"db3:3306"  | 409 | db3:3306 is not one of the watched servers
-                    /v1/clusters/billing/pause  | "for":"1h"                      | 409 | not watched
-                    """)
-    void when_a_pause_is_wrong_then_nothing_is_paused(String path, String fields, int status, String problem)
-            throws Exception {
-        watch();
-        client.call("PUT", "/v1/clusters/billing", "{\"master\":\"db9:3306\"}");
-        Reply reply = client.call("PUT", path, "{" + Objects.requireNonNullElse(fields, "") + "}");
-        assertThat(reply.status()).isEqualTo(status);
-        assertThat(reply.json().path("detail").asText()).contains(problem);
-    }
-
-    @Test
-    void when_servers_are_preferred_then_the_other_wishes_stay() throws Exception {
-        watch();
-        String servers = "{\"servers\":[\"db1:3306\",\"db2:3306\"],";
-        client.call("PUT", "/v1/clusters/orders/watch", servers + "\"prefer\":[\"db2:3306\"]}");
-        client.call("PUT", "/v1/clusters/orders/watch", servers + "\"onlyHere\":true}");
-        JsonNode watch = client.get("/v1/clusters/orders/watch").json();
-        assertThat(watch.path("prefer")).hasSize(1);
-        assertThat(watch.path("onlyHere").asBoolean()).isTrue();
-    }
-
-    /** Their acknowledgements prove that no write is lost. */
-    @Test
-    void when_other_servers_are_watched_then_automatic_failover_is_checked_again() throws Exception {
-        register();
-        String servers = "{\"servers\":[\"db1:3306\",\"db2:3306\"]}";
-        client.call("PUT", "/v1/clusters/orders/watch", servers);
-        SemiSync semiSync = new SemiSync(List.of(HostPort.parse("db1:3306"), HostPort.parse("db2:3306")), 1, 1);
-        node.masters.setPolicy("orders", new FailoverPolicy(semiSync, List.of(), 0));
-        assertThat(client.call("PUT", "/v1/clusters/orders/watch", servers).status())
-                .isEqualTo(200);
-        Reply reply = client.call("PUT", "/v1/clusters/orders/watch", servers.replace("db2", "db3"));
-        assertThat(reply.status()).isEqualTo(409);
-        assertThat(reply.json().path("detail").asText()).startsWith("no automatic failover is possible");
+                .contains("automatic failover is paused until 2", "db2:3306 is in maintenance until 2");
     }
 
     @Test
@@ -267,29 +157,28 @@ class V1ApiTest {
     }
 
     @Test
-    void when_a_master_fails_over_then_entries_and_history_show_it() {
+    void when_another_master_is_published_then_entries_and_history_show_it() {
         register();
         Reply reply = client.call(
-                "POST",
-                "/v1/clusters/orders/failover",
+                "PUT",
+                "/v1/clusters/orders/master",
                 "{\"master\":\"db2:3307\",\"expected\":\"db1:3306\",\"reason\":\"dead \\u2620\"}");
         assertThat(reply.status()).isEqualTo(200);
         assertThat(reply.json().at("/entries/0/value").asText()).isEqualTo("db2:3307");
         expect(
-                client.get("/v1/failovers"),
+                client.get("/v1/history"),
                 200,
-                "[{\"cluster\":\"orders\",\"from\":\"db1:3306\",\"to\":\"db2:3307\",\"reason\":\"dead ☠\",\"by\":\"\",\"revision\":"
+                "[{\"cluster\":\"orders\",\"kind\":\"published\",\"from\":\"db1:3306\",\"to\":\"db2:3307\",\"reason\":\"dead ☠\",\"by\":\"\",\"revision\":"
                         + Revision.of(1, 3).value() + ",\"time\":\"2024-01-01T00:00:00Z\","
                         + "\"delivered\":{\"dc1\":{\"internal\":null}},\"unreachable\":[]}]");
-        client.call("POST", "/v1/clusters/orders/failover", "{\"master\":\"db3:3307\"}");
-        assertThat(client.get("/v1/failovers").json().at("/0/to").asText()).isEqualTo("db3:3307");
+        client.call("PUT", "/v1/clusters/orders/master", "{\"master\":\"db3:3307\"}");
+        assertThat(client.get("/v1/history").json().at("/0/to").asText()).isEqualTo("db3:3307");
     }
 
     @Test
     void when_another_master_was_expected_then_it_is_409_with_the_actual_one() {
         register();
-        Reply reply =
-                client.call("POST", "/v1/clusters/orders/failover", "{\"master\":\"db2:1\",\"expected\":\"db9:1\"}");
+        Reply reply = client.call("PUT", "/v1/clusters/orders/master", "{\"master\":\"db2:1\",\"expected\":\"db9:1\"}");
         assertThat(reply.status()).isEqualTo(409);
         assertThat(reply.type()).isEqualTo("application/problem+json");
         assertThat(reply.body())
@@ -303,7 +192,7 @@ class V1ApiTest {
         for (Reply reply : new Reply[] {
             client.get("/v1/clusters/nosuch"),
             client.call("DELETE", "/v1/clusters/nosuch", ""),
-            client.call("POST", "/v1/clusters/nosuch/failover", "{\"master\":\"db2:1\"}"),
+            client.call("PUT", "/v1/clusters/nosuch/master", "{\"master\":\"db2:1\"}"),
             client.call("POST", "/v1/clusters/nosuch/submit", "")
         }) {
             assertThat(reply.status()).isEqualTo(404);
@@ -313,7 +202,7 @@ class V1ApiTest {
     }
 
     @Test
-    void when_a_cluster_is_forgotten_then_its_keys_stay() {
+    void when_a_cluster_is_removed_then_its_keys_stay() {
         register();
         expect(
                 client.call("DELETE", "/v1/clusters/orders", ""),
@@ -338,7 +227,7 @@ class V1ApiTest {
     }
 
     @Test
-    void when_a_cluster_is_forgotten_with_its_keys_then_they_are_gone() {
+    void when_a_cluster_is_removed_with_its_keys_then_they_are_gone() {
         register();
 
         Reply reply = client.call("DELETE", "/v1/clusters/orders?deleteKeys=true", "");
@@ -406,21 +295,21 @@ class V1ApiTest {
     }
 
     @Test
-    void when_a_failover_may_register_then_it_works_for_new_and_known_clusters() {
-        String path = "/v1/clusters/orders/failover";
+    void when_publish_may_register_then_it_works_for_new_and_known_clusters() {
+        String path = "/v1/clusters/orders/master";
         String first = "{\"master\":\"db1:3306\",\"register\":true,\"expected\":\"db9:3306\"}";
-        assertThat(client.call("POST", path, first.replace("true", "false")).status())
+        assertThat(client.call("PUT", path, first.replace("true", "false")).status())
                 .isEqualTo(404);
-        assertThat(client.call("POST", path, first).status()).isEqualTo(200);
-        assertThat(client.call("POST", path, first.replace("db1", "db2")).status())
+        assertThat(client.call("PUT", path, first).status()).isEqualTo(200);
+        assertThat(client.call("PUT", path, first.replace("db1", "db2")).status())
                 .as("another master than expected")
                 .isEqualTo(409);
-        assertThat(client.call("POST", path, "{\"master\":\"db2:3306\",\"register\":true}")
+        assertThat(client.call("PUT", path, "{\"master\":\"db2:3306\",\"register\":true}")
                         .status())
                 .isEqualTo(200);
         assertThat(client.get("/v1/clusters/orders").json().path("master").asText())
                 .isEqualTo("db2:3306");
-        Reply mistyped = client.call("POST", "/v1/clusters/new/failover", first.replace("db1", "nosuch"));
+        Reply mistyped = client.call("PUT", "/v1/clusters/new/master", first.replace("db1", "nosuch"));
         assertThat(mistyped.status()).isEqualTo(409);
         assertThat(mistyped.detail()).contains("nosuch");
     }
@@ -481,7 +370,7 @@ class V1ApiTest {
                 .toIterable()
                 .containsExactly(
                         "id",
-                        "cluster",
+                        "group",
                         "version",
                         "role",
                         "standing",
@@ -527,10 +416,10 @@ class V1ApiTest {
         assertThat(late.status()).isEqualTo(504);
         assertThat(late.detail()).isEqualTo("transfer of leadership to dc1 not confirmed: it did not take over");
         assertThat(late.json().path("outcome").asText()).isEqualTo("unknown");
-        node.log.failWith(new IllegalArgumentException("no member with a vote has the id 'dc1'"));
+        node.log.failWith(new IllegalArgumentException("no voter has the id 'dc1'"));
         Reply refused = client.call("POST", "/v1/leader", "{\"to\":\"dc1\"}");
         assertThat(refused.status()).isEqualTo(409);
-        assertThat(refused.detail()).endsWith(": no member with a vote has the id 'dc1'");
+        assertThat(refused.detail()).endsWith(": no voter has the id 'dc1'");
     }
 
     @Test
@@ -605,8 +494,7 @@ class V1ApiTest {
     void when_the_node_has_not_caught_up_then_reads_are_rejected() {
         register();
         node.caughtUp = false;
-        for (String path :
-                new String[] {"/v1/clusters", "/v1/clusters/orders", "/v1/kv", "/v1/kv/x", "/v1/failovers"}) {
+        for (String path : new String[] {"/v1/clusters", "/v1/clusters/orders", "/v1/kv", "/v1/kv/x", "/v1/history"}) {
             Reply reply = client.get(path);
             assertThat(reply.status()).as(path).isEqualTo(503);
             assertThat(reply.detail()).as(path).contains("has not caught up");

@@ -207,12 +207,12 @@ class WriteHandlerTest {
     }
 
     @Test
-    void when_failovers_are_listed_then_each_store_of_each_member_has_its_delivery_time() {
+    void when_the_history_is_listed_then_each_store_of_each_member_has_its_delivery_time() {
         Trio.takeDown(trio.dc2);
         trio.open();
         trio.dc1.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:1\"}");
-        trio.dc1.client.call("POST", "/v1/clusters/a/failover", "{\"master\":\"db2:1\"}");
-        String path = "/v1/failovers";
+        trio.dc1.client.call("PUT", "/v1/clusters/a/master", "{\"master\":\"db2:1\"}");
+        String path = "/v1/history";
         await().atMost(SOON).untilAsserted(() -> {
             for (String id : List.of("dc1", "dc3")) {
                 String time = trio.dc1

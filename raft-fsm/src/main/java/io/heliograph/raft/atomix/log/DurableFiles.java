@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** The files of a node's Raft directory. Methods that change a file name or replace a file are durable on return. */
 public interface DurableFiles {
 
-    /** What to do if a file is damaged, for the end of an error message. */
+    /** Recovery advice that ends the error message about a damaged file. */
     String REJOIN =
             "; if a majority of the other members is left, move the data directory away and start this node again,"
-                    + " and the group sends all data; otherwise see docs/recovery.md";
+                    + " and the group sends all data; otherwise see docs/how-to/recovery.md";
 
     /** Returns the content of a file, null if it does not exist. */
     byte @Nullable [] read(String name) throws IOException;

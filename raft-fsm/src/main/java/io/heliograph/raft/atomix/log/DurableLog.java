@@ -43,7 +43,7 @@ public final class DurableLog {
     private boolean replacesFile;
     private boolean isWriting;
     private long writeBeganNanos;
-    /** Counts changes of the log; {@link #written} is the newest one that is durable. */
+    /** Sequence number of the last change to the log; {@link #written} is that of the last durable change. */
     private long changes;
 
     private long written;
@@ -90,7 +90,7 @@ public final class DurableLog {
         return log;
     }
 
-    /** Reads the entries of a stopped node that follow its newest snapshot. */
+    /** Reads a stopped node's log entries after its newest snapshot. */
     public static List<LogEntry> entriesAfter(DurableFiles files, LogPosition snapshot)
             throws IOException, CorruptLogException {
         LogFile.Content content = read(files, snapshot);
@@ -100,7 +100,7 @@ public final class DurableLog {
                 : known > 0
                         && known <= content.entries().size()
                         && content.entries().get(known - 1).term() == snapshot.term();
-        // what else the log has is not what the group decided after the snapshot
+        // if the log does not contain the snapshot's last entry, its later entries were never committed
         return follows ? content.entries().subList(known, content.entries().size()) : List.of();
     }
 
@@ -117,7 +117,7 @@ public final class DurableLog {
         return content;
     }
 
-    /** Whether a stopped node needs no snapshot. */
+    /** Whether a stopped node's log is uncompacted, so that its state can be rebuilt without a snapshot. */
     public static boolean startsAtFirstEntry(DurableFiles files) throws IOException, CorruptLogException {
         return LogFile.read(files).before().index() == 0;
     }
@@ -128,10 +128,10 @@ public final class DurableLog {
     }
 
     /**
-     * From now on, writes on the disk thread. Before, each change waits for its write.
+     * Switches to asynchronous writes on the disk thread. Until this call, each change blocks until it is written.
      *
      * @param changes is notified of every change
-     * @param durable is called on the Raft thread when more entries are durable
+     * @param durable is called on the Raft thread when the durable index advances
      */
     public void start(Executor raft, Executor diskThread, LogListener changes, Runnable durable) {
         raftThread = raft;
@@ -216,7 +216,7 @@ public final class DurableLog {
         }
     }
 
-    /** Removes old entries that a snapshot contains, but keeps {@code keptBytes} of them for members that are behind. */
+    /** Removes old entries that a snapshot contains, but keeps {@code keptBytes} of them for lagging members. */
     public void compact(long snapshotIndex, long keptBytes) {
         long index = Math.min(snapshotIndex, durableIndex);
         long kept = 0;
@@ -238,7 +238,7 @@ public final class DurableLog {
         write();
     }
 
-    /** Whether the disk has not finished a write for this time. */
+    /** Whether a disk write has been in progress for longer than {@code time}. */
     public boolean isStalled(Duration time) {
         return isWriting && System.nanoTime() - writeBeganNanos > time.toNanos();
     }
@@ -303,7 +303,7 @@ public final class DurableLog {
         onDurable.run();
     }
 
-    /** Closes the file. What is not written yet is lost. */
+    /** Closes the file. Entries that are not written yet are lost. */
     public void closeFile() {
         try {
             file.close();

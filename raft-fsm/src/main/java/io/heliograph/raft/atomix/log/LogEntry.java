@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 /** An entry of the Raft log, on disk and in messages: byte type, long term, int length, content. */
 public final class LogEntry extends RaftLogEntry {
 
-    /** The log contains the number of the type. */
+    /** Entry types. Their numbers are part of the file format. */
     public enum Type {
         /** First entry of a leader (Raft paper, section 8). No content. */
         TERM_START(1),
@@ -35,7 +35,7 @@ public final class LogEntry extends RaftLogEntry {
     private final Type type;
     private final byte[] content;
 
-    /** @param content is not copied: nobody may change it */
+    /** @param content not copied; the caller must not modify it afterwards */
     public LogEntry(Type type, long term, byte[] content) {
         super(term);
         this.type = type;

@@ -14,17 +14,18 @@ import org.slf4j.LoggerFactory;
  * File {@code log}. Records are only appended. Big-endian:
  *
  * <ul>
- *   <li>Header, 64 bytes: the letters {@code HGLG}, int version, long index and long term of the entry before the first one,
- *       int CRC32C of these; at offset 32, long length that was fsynced and int CRC32C of it; the rest is 0.
- *   <li>Records: int length and int CRC32C of what follows, long index, {@link LogEntry}. A record with an index that exists
- *       already replaces that entry and removes all later ones: a truncation is atomic.
+ *   <li>Header, 64 bytes: the letters {@code HGLG}, int version, long index and long term of the entry before the first
+ *       one, int CRC32C of these; at offset 32, long length that was fsynced and int CRC32C of it; the rest is 0.
+ *   <li>Records: int length and int CRC32C of what follows, long index, {@link LogEntry}. A record with an index that
+ *       exists already replaces that entry and removes all later ones: a truncation is atomic.
  * </ul>
  *
- * <p><b>Crash or damage.</b> A power loss can leave anything after the last fsync; nobody was told of it, so it is ignored.
- * The fsynced length is written after each fsync and before anybody is told, but not fsynced itself: it can be too low after a
- * power loss, never too high. A record below it that cannot be read was acknowledged and is damaged: the node must not start.
+ * <p><b>Crash or damage.</b> A power loss can leave arbitrary bytes after the last fsync; they were never acknowledged,
+ * so they are ignored. The fsynced length is written after each fsync and before the acknowledgement, but not fsynced
+ * itself: it can be too low after a power loss, never too high. A record below it that cannot be read was acknowledged
+ * and is damaged: the node must not start.
  *
- * <p><b>Failed fsync.</b> The page cache then has data that the disk does not have, and Linux does not write it again. So the
+ * <p><b>Failed fsync.</b> The page cache then holds data that is not on disk, and Linux does not write it again. So the
  * node stops, and each start writes the whole log to a new file.
  */
 final class LogFile {
@@ -82,7 +83,7 @@ final class LogFile {
         bytes.position(HEADER_BYTES);
         try {
             while (readRecord(bytes, before.index(), entries)) {
-                // continues with the next one
+                // reads until the first invalid record
             }
         } catch (IllegalArgumentException e) {
             throw corrupt(files, e.getMessage() + ": a later version of this program wrote it");

@@ -27,7 +27,7 @@ public final class RaftDirectory implements DurableFiles {
         Files.createDirectories(directory);
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
-            forceNames(parent);
+            forceDirectory(parent);
         }
         return new RaftDirectory(directory);
     }
@@ -50,7 +50,7 @@ public final class RaftDirectory implements DurableFiles {
             channel.force(true);
         }
         Files.move(created, path(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        forceNames(directory);
+        forceDirectory(directory);
     }
 
     @Override
@@ -94,12 +94,12 @@ public final class RaftDirectory implements DurableFiles {
     }
 
     /** Fsyncs a directory. New and renamed files survive a power loss only after that. */
-    private static void forceNames(Path directory) throws IOException {
+    private static void forceDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         } catch (IOException e) {
             throw new IOException(
-                    "cannot write the names in " + directory + " to disk: " + e.getMessage()
+                    "cannot fsync the directory " + directory + ": " + e.getMessage()
                             + "; free or repair the disk, then start again",
                     e);
         }

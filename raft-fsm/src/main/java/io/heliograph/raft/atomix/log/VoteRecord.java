@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Current term and vote of this node (Raft paper, figure 2: persistent state). Both are durable before another node can
- * learn of them. The vote is never cleared within its term: a node that votes twice can elect two leaders.
+ * observe them. The vote is never cleared within its term: a node that votes twice can elect two leaders.
  *
  * <p>File {@code vote}, a {@link ChecksummedFile}: long term, id of the candidate or nothing.
  *
@@ -61,7 +61,7 @@ public final class VoteRecord {
     /**
      * Starts a new term.
      *
-     * @param candidate gets this node's vote at once, which saves a write; empty for none
+     * @param candidate receives this node's vote in the same step, which saves a write; empty for none
      */
     public void begin(long newTerm, String candidate) {
         if (newTerm > term) {

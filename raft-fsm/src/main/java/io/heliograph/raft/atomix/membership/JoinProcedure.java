@@ -27,34 +27,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes an empty node a member of an existing group. An empty node is new, or has lost its disk: then it may have voted and
- * acknowledged entries that it does not know any more. So it takes part only after the leader has done this:
+ * Adds an empty node to an existing group. An empty node is new or has lost its disk; in the second case it may have
+ * cast votes and acknowledged entries of which it has no record. It therefore participates only after the leader has
+ * taken these steps:
  *
  * <ol>
- *   <li>take the node's vote away with a member list, and commit that list without the node,
- *   <li>commit one more entry, and send its position: the node votes for nobody whose log is shorter,
- *   <li>give the vote back when the node has caught up.
+ *   <li>Demote the node to a non-voter, and commit that member list without it.
+ *   <li>Commit one more entry, and send its position: the node rejects candidates whose log ends before it.
+ *   <li>Promote the node to a voter when it has caught up.
  * </ol>
  *
- * <p>Nothing here creates a group. That is only done by the command {@code heliograph bootstrap}, once.
+ * <p>This class never creates a group; only {@code heliograph bootstrap} does.
  *
- * <p>A crash leaves an empty node, until the identity is written as the last file.
+ * <p>The identity file is written last, so a crash before that leaves the node empty.
  *
  * <p>Threads: the membership thread; {@link #status} any.
  */
 public final class JoinProcedure {
 
-    /** Request for the identity of a node. */
-    public static final String WHO = "heliograph-who";
-    /** Request to the leader to admit a node. */
+    /** Subject of the request for a node's identity. */
+    public static final String IDENTITY = "heliograph-who";
+    /** Subject of the request to the leader to admit a node. */
     public static final String ADMIT = "heliograph-admit";
-    /** Part of the response of a node that does not lead. */
-    public static final String NOT_LEADING = "does not lead";
+    /** Substring of the error response of a node that is not the leader. */
+    public static final String NOT_LEADING = "is not the leader";
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinProcedure.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ADMIT_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
     private final RaftSettings settings;
     private final DurableFiles files;
@@ -87,7 +88,7 @@ public final class JoinProcedure {
         return status;
     }
 
-    /** Asks all known members for their group, and the members of the group to admit this node. Retries until it is admitted. */
+    /** Finds the group by querying all known members, then requests admission. Retries until it is admitted. */
     public void start() {
         thread.execute(this::attempt);
     }
@@ -96,13 +97,13 @@ public final class JoinProcedure {
         identities(network, addresses.keySet(), settings.self()).thenAcceptAsync(this::join, thread);
     }
 
-    /** Asks nodes for their identity. Nodes that do not respond are not in the result. */
+    /** Requests the identity of each node. Nodes that do not respond are omitted from the result. */
     public static CompletableFuture<Map<String, NodeIdentity>> identities(
             MemberMessaging network, Set<String> ids, String self) {
         Map<String, NodeIdentity> found = new ConcurrentHashMap<>();
         CompletableFuture<?>[] requests = ids.stream()
                 .filter(id -> !id.equals(self))
-                .map(id -> network.send(id, WHO, new byte[0], TIMEOUT).handle((response, error) -> {
+                .map(id -> network.send(id, IDENTITY, new byte[0], TIMEOUT).handle((response, error) -> {
                     try {
                         if (response != null) {
                             found.put(id, NodeIdentity.decode(response));
@@ -150,10 +151,10 @@ public final class JoinProcedure {
                             .map(other -> other.getKey() + " to "
                                     + other.getValue().group().subject())
                             .collect(Collectors.joining(", "))
-                    + "; keep one of them: see docs/recovery.md");
+                    + "; keep one of them: see docs/how-to/recovery.md");
         } else {
             learnAddresses(others);
-            askToBeAdmitted(others);
+            requestAdmission(others);
         }
     }
 
@@ -177,7 +178,7 @@ public final class JoinProcedure {
         }
     }
 
-    private void askToBeAdmitted(Map<String, NodeIdentity> others) {
+    private void requestAdmission(Map<String, NodeIdentity> others) {
         byte[] self = settings.self().getBytes(StandardCharsets.UTF_8);
         Map<String, String> refusals = new ConcurrentHashMap<>();
         CompletableFuture<?>[] requests = others.keySet().stream()
@@ -193,7 +194,7 @@ public final class JoinProcedure {
                 .thenRunAsync(
                         () -> {
                             if (status.state() == MembershipStatus.State.JOINING) {
-                                // the leader's reason is the one that counts
+                                // prefer the leader's error to those of the followers
                                 retry("the leader must admit this empty node: "
                                         + refusals.values().stream()
                                                 .filter(refusal -> !refusal.contains(NOT_LEADING))
@@ -248,6 +249,6 @@ public final class JoinProcedure {
             LOG.info("Not a member yet: {}", note);
             status = new MembershipStatus(MembershipStatus.State.JOINING, note);
         }
-        thread.schedule(PAUSE, this::attempt);
+        thread.schedule(RETRY_DELAY, this::attempt);
     }
 }

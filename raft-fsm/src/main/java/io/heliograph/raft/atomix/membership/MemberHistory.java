@@ -10,8 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Member lists in this node's log. The newest one is in force, committed or not (Raft paper, section 6). A truncation
- * restores the previous one.
+ * Member lists in this node's log. The newest one is in effect, whether or not it is committed (Raft paper, section 6).
+ * A truncation restores the previous one.
  *
  * <p>Threads: any.
  */
@@ -25,7 +25,7 @@ public final class MemberHistory {
      */
     public record MemberList(long index, SortedMap<String, GroupMember> members) {
 
-        /** Number of members that must agree. */
+        /** Number of voters that form a majority. */
         public int quorum() {
             return (int) members.values().stream().filter(GroupMember::voting).count() / 2 + 1;
         }
@@ -54,7 +54,7 @@ public final class MemberHistory {
         lists.tailMap(Math.max(lastIndex, lists.firstKey()), false).clear();
     }
 
-    /** Adds the list that was in force at a snapshot. Other lists up to the snapshot were never committed. */
+    /** Adds the list that was in effect at a snapshot. Other lists up to the snapshot were never committed. */
     public synchronized void restored(MemberList base, long snapshotIndex) {
         if (base.index >= lists.firstKey()) {
             lists.headMap(Math.max(snapshotIndex, base.index), true).clear();
@@ -62,17 +62,17 @@ public final class MemberHistory {
         }
     }
 
-    /** Returns the list in force. */
+    /** Returns the list in effect. */
     public synchronized MemberList latest() {
         return at(Long.MAX_VALUE);
     }
 
-    /** Returns the list that is in force after the entry at {@code commitIndex}, and all later ones. */
+    /** Returns the list that is in effect after the entry at {@code commitIndex}, and all later ones. */
     public synchronized List<SortedMap<String, GroupMember>> since(long commitIndex) {
         return List.copyOf(lists.tailMap(at(commitIndex).index, true).values());
     }
 
-    /** Returns the list that was in force after the entry at {@code index}, or the oldest known one. */
+    /** Returns the list that was in effect after the entry at {@code index}, or the oldest known one. */
     public synchronized MemberList at(long index) {
         Map.Entry<Long, SortedMap<String, GroupMember>> found = lists.floorEntry(index);
         Map.Entry<Long, SortedMap<String, GroupMember>> list = found == null ? lists.firstEntry() : found;

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /** Applies a {@link MemberChange} to the member list. Each change affects the vote of at most one member. */
 public final class MemberListUpdate {
 
-    /** New certificates are valid from this long before they were issued, because clocks differ. */
+    /** New certificates are backdated by this much, to tolerate clock skew. */
     public static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(5);
 
     private MemberListUpdate() {}

@@ -18,13 +18,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The group that a node belongs to. File {@code identity}, a {@link ChecksummedFile}; an empty node has none. Nodes also send
- * it to each other.
+ * The group that a node belongs to. File {@code identity}, a {@link ChecksummedFile}; an empty node has none. Nodes
+ * also send it to each other.
  *
  * @param state state of the node in this group
  * @param group the group
- * @param committed a committed log entry. A node that joined may have acknowledged it before it lost its disk, so it votes for
- *     nobody whose log is shorter
+ * @param committed a committed log entry. A node that joined may have acknowledged it before it lost its disk, so it
+ *     rejects candidates whose log ends before this entry
  * @param members a committed member list
  */
 public record NodeIdentity(State state, Group group, LogPosition committed, MemberList members) {
@@ -32,9 +32,10 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     /**
      * A group. Nodes of different groups do not exchange Raft messages.
      *
-     * @param incarnation 1, and higher after each {@code heliograph snapshot restore}: the new group replaces the old one
-     * @param number random number, different for each new group; its stores have it, too
-     * @param origin the state that it began with
+     * @param incarnation 1, and higher after each {@code heliograph snapshot restore}: the new group replaces the old
+     *     one
+     * @param number random number, different for each new group; also recorded in the group's stores
+     * @param origin its initial state
      */
     public record Group(long incarnation, long number, Origin origin) {
 
@@ -50,7 +51,8 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     }
 
     /**
-     * The state that a group was restored from. The group replaces that one only if it has no later entries.
+     * The state that a group was restored from. The restored group supersedes the original group only if the original
+     * has no later writes.
      *
      * @param group number of the group that the state belonged to; 0 if unknown, or for a group that began empty
      * @param last last log entry in the state
@@ -74,7 +76,7 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
         return new NodeIdentity(State.MEMBER, group, LogPosition.START, new MemberList(0, members));
     }
 
-    /** Whether the group has more than its founder. */
+    /** Whether the group has started: it has committed an entry, or has progressed beyond its initial member list. */
     public boolean hasBegun() {
         return committed.index() > 0
                 || members.index() > 0

@@ -1,4 +1,4 @@
-/** Who is a member of the group: the replicated member list, and how a node joins. */
+/** Group membership: the replicated member list, and the procedure for joining. */
 @NullMarked
 package io.heliograph.raft.atomix.membership;
 

@@ -42,7 +42,7 @@ public final class AppliedIndex {
         waiters.remove(waiter);
     }
 
-    /** All entries up to {@code applied} are applied. */
+    /** Records that all entries up to {@code applied} are applied, and completes their waiters. */
     void advance(long applied) {
         while (true) {
             Waiter due;

@@ -28,15 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this node with the others, and stops it if it is wrong:
+ * Periodically compares this node with the other members, and stops it in two cases:
  *
  * <ul>
- *   <li>The group has removed this node, or was replaced by a newer one that has all of this node's log. A removed node does not
- *       receive messages any more, so it has to ask.
- *   <li>The state of this node differs from that of a majority at the same log index.
+ *   <li>The group has removed this node, or was superseded by a restored group that contains all of this node's log. A
+ *       removed node receives no more messages, so it has to poll.
+ *   <li>This node's state has diverged from that of a majority at the same log index.
  * </ul>
  *
- * <p>Also lets a leader that does not reach a member hand over to one that does.
+ * <p>Also transfers leadership from a leader that cannot reach a member to a voter that can.
  *
  * <p>Threads: the membership thread.
  */
@@ -45,10 +45,10 @@ public final class GroupChecks {
     private static final Logger LOG = LoggerFactory.getLogger(GroupChecks.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
-    /** Every so many intervals, or earlier if there is no leader. */
-    private static final int SELDOM = 10;
+    /** Number of intervals between full checks. Without a quorum, membership is checked at every interval. */
+    private static final int FULL_CHECK_INTERVALS = 10;
 
-    /** Asks a member whom it reaches. Part of the subject. */
+    /** Subject suffix of the request for the members that a node can reach. */
     private static final String REACH = "-reach";
 
     private static final int REACH_INTERVALS = 5;
@@ -65,11 +65,11 @@ public final class GroupChecks {
 
     private @Nullable Scheduled timer;
     private int intervals;
-    /** For so many intervals, this leader has not reached all members. */
-    private int unreached;
+    /** Number of consecutive intervals in which this leader could not reach every member. */
+    private int unreachedIntervals;
 
     /**
-     * @param barrier a command that changes nothing
+     * @param barrier a no-op command
      * @param leave is notified if this node is no longer a member
      */
     public GroupChecks(
@@ -95,7 +95,7 @@ public final class GroupChecks {
         network.serve(identity.group().subject() + REACH, request -> reached()
                 .thenApply(ids -> String.join("\n", ids).getBytes(StandardCharsets.UTF_8)));
         timer = thread.schedule(INTERVAL, INTERVAL, this::check);
-        // usually before this node votes
+        // usually completes before this node casts its first vote
         JoinProcedure.identities(network, node.latestMembers().members().keySet(), settings.self())
                 .thenAcceptAsync(others -> node.knowCommitted(committedBy(others)), thread);
     }
@@ -107,33 +107,33 @@ public final class GroupChecks {
         leave.accept(why);
     }
 
-    /** What the hash covers can change: nodes of different versions are not compared. */
+    /** Includes the version: the digest may cover different data in other versions, so those are not compared. */
     private String subject() {
         return identity.group().subject() + "-hashes-"
                 + GroupChecks.class.getPackage().getImplementationVersion();
     }
 
     private void check() {
-        boolean isSeldom = ++intervals % SELDOM == 0;
-        if (isSeldom || !node.status().hasQuorum()) {
+        boolean isFullCheck = ++intervals % FULL_CHECK_INTERVALS == 0;
+        if (isFullCheck || !node.status().hasQuorum()) {
             Set<String> ids = new TreeSet<>(settings.members().keySet());
             ids.addAll(node.latestMembers().members().keySet());
             JoinProcedure.identities(network, ids, settings.self()).thenAcceptAsync(this::checkMembership, thread);
         }
         boolean reachesAll = !node.status().isLeader()
                 || node.latestMembers().members().keySet().stream().allMatch(node::hasRecentResponse);
-        unreached = reachesAll ? 0 : unreached + 1;
-        if (unreached % REACH_INTERVALS == 2) {
+        unreachedIntervals = reachesAll ? 0 : unreachedIntervals + 1;
+        if (unreachedIntervals % REACH_INTERVALS == 2) {
             findBetterLeader();
         }
-        if (isSeldom) {
+        if (isFullCheck) {
             node.digests().thenAcceptAsync(this::compareState, thread);
         }
     }
 
     /**
-     * The members that tell this node their identity, itself included. Raft responses do not count: a member without a disk sends them to
-     * no leader.
+     * The members that respond to an identity request, including this node. Raft responses are no measure of
+     * reachability: a member that lost its disk sends none.
      */
     private CompletableFuture<Set<String>> reached() {
         return JoinProcedure.identities(network, node.latestMembers().members().keySet(), settings.self())
@@ -145,8 +145,9 @@ public final class GroupChecks {
     }
 
     /**
-     * If one connection is broken, a member may hear no leader, although a majority reaches it. It cannot be elected, because the others do
-     * hear one. So leadership goes to a voter that reaches everybody whom this leader reaches, and more.
+     * Handles a partial partition: a member that is cut off from the leader alone cannot be elected, because the other
+     * members still receive heartbeats. Leadership is transferred to a voter that reaches a strict superset of the
+     * members that this leader reaches.
      */
     private void findBetterLeader() {
         node.latestMembers().members().values().stream()
@@ -156,21 +157,21 @@ public final class GroupChecks {
                 .forEach(
                         id -> network.send(id, identity.group().subject() + REACH, new byte[0], TIMEOUT.multipliedBy(2))
                                 .thenApply(response -> Set.of(new String(response, StandardCharsets.UTF_8).split("\n")))
-                                // this leader asks after the other node, so that a member that just started does not
-                                // count for that one only
+                                // query after the other node has, so that a member that has just started is not counted
+                                // for that node alone
                                 .thenCompose(theirs ->
                                         reached().thenAcceptAsync(own -> transferIfBetter(id, theirs, own), thread)));
     }
 
     private void transferIfBetter(String id, Set<String> theirs, Set<String> own) {
-        if (unreached > 0 && theirs.size() > own.size() && theirs.containsAll(own)) {
-            unreached = 0;
-            LOG.info("{} reaches more members than this leader, and takes over", id);
+        if (unreachedIntervals > 0 && theirs.size() > own.size() && theirs.containsAll(own)) {
+            unreachedIntervals = 0;
+            LOG.info("Transferring leadership to {}: it reaches more members than this leader", id);
             node.transferLeadership(id);
         }
     }
 
-    /** Believes members only: a removed one can still be in the configuration, and in the list of this node. */
+    /** Trusts current members only: a removed node can still be in the configuration and in this node's member list. */
     private void checkMembership(Map<String, NodeIdentity> others) {
         Map<String, NodeIdentity> members = new TreeMap<>(others);
         members.keySet().retainAll(node.latestMembers().members().keySet());
@@ -181,7 +182,7 @@ public final class GroupChecks {
         node.knowCommitted(committed);
         boolean isReplaceable = isReplaceable(others);
         (isAlone ? others : members).forEach((id, other) -> checkMembership(other, committed, isReplaceable));
-        noteOtherGroups(others);
+        recordOtherGroups(others);
     }
 
     /** The newest entry that other members of this group have committed. */
@@ -194,8 +195,8 @@ public final class GroupChecks {
     }
 
     /**
-     * Whether it is certain that no member has a committed entry that this node and a restored group lack: one of a majority would know it. These
-     * are this node, the restored one, and those that have left for the same reason.
+     * Whether the evidence covers a majority of the voters, so that every committed entry is known to at least one of
+     * them. It counts this node, the restored node, and the nodes that are already superseded.
      */
     private boolean isReplaceable(Map<String, NodeIdentity> others) {
         long left = others.values().stream()
@@ -216,7 +217,7 @@ public final class GroupChecks {
             if (!isReplaceable) {
                 return;
             }
-            node.leaveIfAllIsIn(other.group(), committed, barrier)
+            node.leaveIfSuperseded(other.group(), committed, barrier)
                     .thenAcceptAsync(
                             hasLeft -> {
                                 if (hasLeft) {
@@ -237,7 +238,7 @@ public final class GroupChecks {
         }
     }
 
-    private void noteOtherGroups(Map<String, NodeIdentity> others) {
+    private void recordOtherGroups(Map<String, NodeIdentity> others) {
         Set<String> found = new TreeSet<>();
         others.forEach((id, other) -> {
             if (other.state() == State.MEMBER && !other.group().equals(identity.group())) {
@@ -251,15 +252,15 @@ public final class GroupChecks {
         }
     }
 
-    /** One line about other groups of this cluster; empty if there are none. */
+    /** Describes other groups with the same name in one line; empty if there are none. */
     public String problem() {
         Set<String> others = foreign;
         return others.isEmpty()
                 ? ""
                 : String.join(", ", others) + (others.size() == 1 ? " belongs" : " belong")
-                        + " to another group of cluster "
-                        + settings.cluster()
-                        + ", and each has writes that the other one lacks; keep one: see docs/recovery.md";
+                        + " to another group named "
+                        + settings.groupName()
+                        + ", and each has writes that the other one lacks; keep one: see docs/how-to/recovery.md";
     }
 
     private void compareState(Map<String, String> own) {
@@ -275,10 +276,10 @@ public final class GroupChecks {
                                 digests.addAll(List.of(new String(response, StandardCharsets.UTF_8).split("\n"))))
                         .exceptionally(error -> null))
                 .toArray(CompletableFuture[]::new);
-        CompletableFuture.allOf(requests).thenRunAsync(() -> stopIfDifferent(own, digests, voters.size()), thread);
+        CompletableFuture.allOf(requests).thenRunAsync(() -> stopIfDiverged(own, digests, voters.size()), thread);
     }
 
-    private void stopIfDifferent(Map<String, String> own, List<String> others, int voters) {
+    private void stopIfDiverged(Map<String, String> own, List<String> others, int voters) {
         Map<String, Integer> counts = new HashMap<>();
         for (String digest : others) {
             String mine = own.get(digest.substring(0, digest.indexOf(':') + 1).replace(":", ""));

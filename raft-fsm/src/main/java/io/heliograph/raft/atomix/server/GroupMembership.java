@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the member list in the log to the library and the network. A list is in force as soon as it is appended (Raft paper,
- * section 6; Ongaro's dissertation, section 4.1). The library would send its lists outside the log and never take one back.
+ * Passes the member list in the log to the library and the network. A list takes effect as soon as it is appended (Raft
+ * paper, section 6; Ongaro's dissertation, section 4.1). The library would send its lists outside the log and never
+ * roll one back.
  *
  * <p>Threads: the Raft thread.
  */
@@ -66,7 +67,7 @@ final class GroupMembership implements LogListener {
         this.listCommitted = listCommitted;
     }
 
-    /** Takes the role that the newest list assigns. Called once. */
+    /** Assumes the role that the newest list assigns. Called once. */
     void begin() {
         changed();
         raft.transition(hasVote() ? Role.FOLLOWER : Role.PROMOTABLE);
@@ -126,8 +127,9 @@ final class GroupMembership implements LogListener {
     }
 
     /**
-     * Tells the network where the members are, and from whom it accepts requests. As long as this node does not know whether its
-     * newest lists are committed, the members of the one before can elect a leader, and so can members that only others know.
+     * Updates the network's member addresses and the set of accepted senders. While the newest lists are not known to
+     * be committed, a leader can also be elected by the members of the previous list, or by members that only other
+     * nodes know.
      */
     void connect() {
         List<SortedMap<String, GroupMember>> lists = new ArrayList<>(history.since(raft.getCommitIndex()));
@@ -144,7 +146,7 @@ final class GroupMembership implements LogListener {
 
         Map<String, String> addresses = new TreeMap<>();
         putAddresses(reported.members(), addresses);
-        // configured nodes, too: they may know a newer group
+        // include the configured nodes: they may belong to a newer group
         putAddresses(settings.members(), addresses);
         lists.forEach(list -> putAddresses(list, addresses));
         try {
@@ -164,8 +166,8 @@ final class GroupMembership implements LogListener {
     }
 
     /**
-     * Receives the list that another node reports. This node can have missed lists, and the leader can be new in them. Threads:
-     * any.
+     * Records the member list that another node reports. This node may have missed membership changes, including the
+     * one that added the current leader. Threads: any.
      */
     void reported(MemberList members) {
         raft.getThreadContext().execute(() -> {
@@ -178,15 +180,16 @@ final class GroupMembership implements LogListener {
         });
     }
 
-    /** Whether the newest list gives this node a vote, committed or not. */
+    /** Whether this node is a voter in the newest list, committed or not. */
     private boolean hasVote() {
         GroupMember own = history.latest().members().get(settings.self());
         return own != null && own.voting();
     }
 
     /**
-     * A node loses its role only after that is committed: until then, it may be needed to commit it. A leader sends nothing to a removed
-     * member, so a node that receives its own removal was added again; {@link GroupChecks} notice the others.
+     * A node is demoted only when the demotion is committed, because it may be needed to commit it. A leader sends
+     * nothing to a removed member, so a node that receives its own removal has been added again; {@link GroupChecks}
+     * detects actual removals.
      */
     void committed(long commitIndex) {
         MemberList committed = history.at(commitIndex);

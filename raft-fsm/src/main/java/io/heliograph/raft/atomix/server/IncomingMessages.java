@@ -26,19 +26,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles every Raft request of the other members: term first, then the rules of the Raft paper, then the library, then the
- * fsync, then the response.
+ * Handles the Raft requests of the other members, in this order: check the term, apply the rules of the Raft paper,
+ * call the library, fsync, respond.
  *
- * <p>Threads: the Raft thread; {@link #handle} and {@link #hearsLeader} any.
+ * <p>Threads: the Raft thread; any thread for {@link #handle} and {@link #hearsLeader}.
  */
 final class IncomingMessages {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncomingMessages.class);
 
     /**
-     * A message of a leader.
+     * A message from a leader.
      *
-     * @param committed its commit index; before this node has applied it, its state may be old
+     * @param committed the leader's commit index; this node's state may be stale until it has applied that index
      */
     private record Contact(long nanos, long committed) {}
 
@@ -52,7 +52,7 @@ final class IncomingMessages {
     private final BooleanSupplier leadsWithQuorum;
     private final Function<SnapshotEnvelope, CompletableFuture<Void>> install;
     private @Nullable PartialSnapshot partial;
-    /** The first entry that a leader is known to have committed in its own term; of the newest such leader. */
+    /** The first entry that the most recent leader is known to have committed in its own term. */
     private LogPosition firstCommit = LogPosition.START;
 
     private volatile long heardFromLeaderNanos;
@@ -61,7 +61,7 @@ final class IncomingMessages {
     private volatile Contact confirmed = latest;
 
     /**
-     * @param joined this node votes for nobody whose log is shorter
+     * @param joined this node rejects candidates whose log ends before this position
      * @param install installs a received snapshot
      */
     IncomingMessages(
@@ -87,7 +87,10 @@ final class IncomingMessages {
                 < timeouts * raft.getElectionTimeout().toNanos();
     }
 
-    /** A time since when this node has applied everything that a leader had committed. Granted votes and snapshots do not count. */
+    /**
+     * The {@link System#nanoTime} of the latest leader message whose commit index this node has applied. Granted votes
+     * and snapshots do not count.
+     */
     long currentNanos() {
         Contact last = latest;
         return applied.get() >= last.committed ? last.nanos : confirmed.nanos;
@@ -103,7 +106,7 @@ final class IncomingMessages {
             }
             respond(request).whenComplete((result, error) -> {
                 if (error == null) {
-                    // the term may have risen since: an old leader must not count this response
+                    // the term may have increased meanwhile: a deposed leader must not count this response
                     response.complete(new Response(raft.getTerm(), result.isOk(), result.lastIndex()).encode());
                 } else {
                     response.completeExceptionally(error);
@@ -151,7 +154,7 @@ final class IncomingMessages {
     // ---- entries and heartbeats
 
     private CompletableFuture<Response> append(AppendRequest request) {
-        hear(request.leader());
+        recordLeader(request.leader());
         if (contradicts(request)) {
             return response(false, raft.getCommitIndex());
         }
@@ -170,8 +173,8 @@ final class IncomingMessages {
     }
 
     /**
-     * Delays a response until the committed entries are applied. A non-voting member gets its vote for its responses, and must not get
-     * it if an entry stops its state machine.
+     * Delays a response until the committed entries are applied. A non-voter is promoted on the basis of its responses,
+     * and must not be promoted if an entry crashes its state machine.
      */
     private CompletableFuture<Response> afterApplying(CompletableFuture<Response> response) {
         // queues behind those entries, then returns to the Raft thread
@@ -179,7 +182,7 @@ final class IncomingMessages {
                 .thenApplyAsync(Function.identity(), raft.getThreadContext());
     }
 
-    /** Before it has committed an entry of its term, a leader does not know what is committed (Raft paper, section 8). */
+    /** Whether the leader has committed an entry of its term, and so knows the commit index (Raft paper, section 8). */
     private boolean hasCommitted(AppendRequest request) {
         long index = request.commitIndex();
         DurableLog log = raft.log();
@@ -190,8 +193,8 @@ final class IncomingMessages {
         return firstCommit.term() == request.term() && firstCommit.index() <= index;
     }
 
-    /** Recognizes the leader of the current term. */
-    private void hear(MemberId leader) {
+    /** Records the sender as the leader of the current term. */
+    private void recordLeader(MemberId leader) {
         heardFromLeaderNanos = System.nanoTime();
         if (raft.getRole() == Role.LEADER) {
             stop("two leaders in term " + raft.getTerm() + ": this node and " + leader);
@@ -199,7 +202,7 @@ final class IncomingMessages {
         raft.setLeader(leader);
     }
 
-    /** Whether the leader has another entry where this node has a committed one. That cannot happen, so the node stops. */
+    /** Whether the leader's log conflicts with a committed entry. That violates Raft's safety, so the node stops. */
     private boolean contradicts(AppendRequest request) {
         DurableLog log = raft.log();
         long index = request.prevLogIndex();
@@ -218,7 +221,7 @@ final class IncomingMessages {
         return false;
     }
 
-    /** Removes what this node has committed: the leader has it too (Raft paper, section 5.4). */
+    /** Strips the entries that this node has committed: the leader has the same ones (Raft paper, section 5.4). */
     private AppendRequest withoutCommitted(AppendRequest request) {
         long committed = raft.getCommitIndex();
         if (request.prevLogIndex() >= committed) {
@@ -244,7 +247,7 @@ final class IncomingMessages {
     // ---- snapshots
 
     private CompletableFuture<Boolean> install(InstallRequest request) {
-        hear(request.leader());
+        recordLeader(request.leader());
         restartElectionTimeout(request);
         if (request.snapshotIndex() <= raft.getCommitIndex()) {
             return CompletableFuture.completedFuture(true);
@@ -266,7 +269,7 @@ final class IncomingMessages {
                 return install.apply(SnapshotEnvelope.decode(current.bytes.toByteArray()))
                         .thenApply(done -> true);
             } catch (IOException e) {
-                // the parts can be of two leaders whose snapshots differ: the leader starts again
+                // the parts may come from two leaders with different snapshots; the leader restarts the transfer
                 LOG.warn("Cannot install the snapshot of {}: {}", request.leader(), e.getMessage());
                 return CompletableFuture.completedFuture(false);
             }
@@ -274,7 +277,7 @@ final class IncomingMessages {
         return CompletableFuture.completedFuture(true);
     }
 
-    /** The library does that when it receives a heartbeat. */
+    /** The library restarts the election timeout only on a heartbeat. */
     private void restartElectionTimeout(InstallRequest request) {
         raft.getRaftRole()
                 .onAppend(AppendRequest.builder()
@@ -293,7 +296,7 @@ final class IncomingMessages {
         boolean granted = isUpToDate(request.lastLogIndex(), request.lastLogTerm())
                 && raft.voteFor(request.candidate().id());
         if (granted) {
-            // its first heartbeat is on the way: do not help another candidate
+            // the candidate's first heartbeat is due: reject other candidates' pre-votes until then
             heardFromLeaderNanos = System.nanoTime();
         }
         return granted;

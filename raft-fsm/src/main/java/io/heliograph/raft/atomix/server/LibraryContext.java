@@ -46,8 +46,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapter: the library's Raft server with our log, snapshots, messages and thread. Its own ones are created, because its
- * constructor needs them, and never used.
+ * Adapter: the library's Raft server with our log, snapshots, messages and thread. The library's own implementations
+ * are created because its constructor requires them, but are never used.
  *
  * <p>Threads: the Raft thread.
  */
@@ -67,7 +67,7 @@ abstract class LibraryContext extends RaftContext {
         super(
                 "heliograph",
                 MemberId.from(settings.self()),
-                new Nobody(),
+                new NoMembership(),
                 new RaftServerCommunicator(SERIALIZER, noConnections()),
                 emptyStorage(settings.directory().resolve("library")),
                 new DefaultPrimitiveTypeRegistry(List.of()),
@@ -84,12 +84,12 @@ abstract class LibraryContext extends RaftContext {
 
     /** The library's own connections. They are never opened. */
     static ClusterCommunicationService noConnections() {
-        Nobody nobody = new Nobody();
+        NoMembership noMembership = new NoMembership();
         MessagingService closed = new NettyMessagingService("", new Address("", 0), new MessagingConfig());
-        return new DefaultClusterCommunicationService(nobody, closed, nobody);
+        return new DefaultClusterCommunicationService(noMembership, closed, noMembership);
     }
 
-    /** The library's own files: a few small ones, which are created anew at each start. */
+    /** The library's own storage: a few small files, recreated at each start. */
     private static RaftStorage emptyStorage(Path directory) {
         RaftStorage storage = RaftStorage.builder()
                 .withPrefix("unused")
@@ -114,7 +114,7 @@ abstract class LibraryContext extends RaftContext {
                 .build();
     }
 
-    // ---- the constructor of the superclass calls these, too, before the fields are set
+    // ---- the superclass constructor also calls these, before the fields are initialized
 
     @Override
     public ThreadContext getThreadContext() {
@@ -126,7 +126,7 @@ abstract class LibraryContext extends RaftContext {
         return log == null ? super.getLog() : log;
     }
 
-    // ---- what the library uses instead of its own parts
+    // ---- replacements for the library's own components
 
     @Override
     public void checkThread() {
@@ -158,7 +158,7 @@ abstract class LibraryContext extends RaftContext {
         return messages;
     }
 
-    /** Requests are sent with these from now on. */
+    /** Sets the sender of all later requests. */
     void sendWith(OutgoingMessages outgoing) {
         messages = outgoing;
     }
@@ -174,7 +174,7 @@ abstract class LibraryContext extends RaftContext {
         return super.getServiceManager().executor();
     }
 
-    // ---- the leader's members
+    // ---- replication progress
 
     @Override
     public void transition(RaftServer.Role role) {
@@ -182,7 +182,7 @@ abstract class LibraryContext extends RaftContext {
         super.transition(role);
     }
 
-    /** Forgets what the leader knows of its members. It learns it from their next responses. */
+    /** Resets the leader's replication progress for all members. Their next responses restore it. */
     void resetProgress() {
         progressResets++;
         for (RaftMemberContext member : getCluster().getRemoteMemberStates()) {
@@ -190,7 +190,7 @@ abstract class LibraryContext extends RaftContext {
         }
     }
 
-    /** Changes whenever the library forgets its requests. It must not get the responses to them. */
+    /** Incremented whenever the library discards its pending requests, whose responses must then be dropped. */
     int progressResets() {
         return progressResets;
     }
@@ -200,7 +200,7 @@ abstract class LibraryContext extends RaftContext {
         thread.sendToMembers.run();
     }
 
-    /** Completes a future for which the library waits on the Raft thread, and runs what the library does then at once. */
+    /** Completes a future that the library awaits on the Raft thread, and runs its continuation immediately. */
     <T> void complete(CompletableFuture<T> future, @Nullable T response, @Nullable Throwable error) {
         thread.runsNext = true;
         if (error == null) {
@@ -218,7 +218,7 @@ abstract class LibraryContext extends RaftContext {
         thread.close();
     }
 
-    /** The Raft thread, instead of the library's. Keeps the task with which its leader sends heartbeats and new entries. */
+    /** Replaces the library's thread. Captures the task with which the leader sends heartbeats and new entries. */
     private static final class RaftThread extends SingleThreadContext {
 
         private Runnable sendToMembers = () -> {};
@@ -245,8 +245,8 @@ abstract class LibraryContext extends RaftContext {
         }
     }
 
-    /** The library's own cluster. Nobody joins it: members are in the log. */
-    private static final class Nobody
+    /** Stub for the library's membership service. It stays empty, because membership is replicated in the log. */
+    private static final class NoMembership
             extends AbstractListenerManager<ClusterMembershipEvent, ClusterMembershipEventListener>
             implements ClusterMembershipService, UnicastService {
 

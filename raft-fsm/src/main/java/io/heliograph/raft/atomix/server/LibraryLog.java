@@ -11,7 +11,7 @@ import io.heliograph.raft.atomix.log.DurableLog;
 import io.heliograph.raft.atomix.log.LogEntry;
 import org.jspecify.annotations.Nullable;
 
-/** Adapter: the library reads and writes a {@link DurableLog}. It calls no other methods than those that are overridden. */
+/** Adapter: the library reads and writes a {@link DurableLog}. It calls only the overridden methods. */
 final class LibraryLog extends RaftLog {
 
     private final DurableLog log;
@@ -28,7 +28,7 @@ final class LibraryLog extends RaftLog {
         return writer;
     }
 
-    /** A reader for a member: it ends where a snapshot is necessary. */
+    /** A reader for replication to a member. It has no entries where the log is compacted and a snapshot is needed. */
     @Override
     public RaftLogReader openReader(long index, JournalReader.Mode mode) {
         return new Reader(index, 1);
@@ -83,7 +83,7 @@ final class LibraryLog extends RaftLog {
             log.truncate(index);
         }
 
-        /** The library calls this before it appends the first entry of all, whether or not it is there already. */
+        /** The library calls this before it appends entry 1, even if that entry exists already. */
         @Override
         public void reset(long index) {
             // conflicting entries are truncated

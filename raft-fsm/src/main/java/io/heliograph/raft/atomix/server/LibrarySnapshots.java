@@ -36,7 +36,7 @@ final class LibrarySnapshots extends SnapshotStore {
             super(SnapshotDescriptor.builder().withIndex(index).withTimestamp(0).build(), LibrarySnapshots.this);
         }
 
-        /** One part. */
+        /** Presents the snapshot as a single part. */
         @Override
         public SnapshotReader openReader() {
             return new SnapshotReader(HeapBuffer.wrap(new byte[1]), this);

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Encodes the Raft messages. Big-endian. A request is a byte for its type, the term, the id of the sender (short length,
- * UTF-8), and fields in the order of the methods below. No length makes a node allocate more than the message contains.
+ * Encodes the Raft messages. Big-endian. A request is a byte for its type, the term, the id of the sender (short
+ * length, UTF-8), and fields in the order of the methods below. Length fields are checked against the message size
+ * before memory is allocated.
  */
 final class MessageCodec {
 
@@ -32,7 +33,8 @@ final class MessageCodec {
      *
      * @param term current term of the responding node
      * @param isOk whether the request was accepted
-     * @param lastIndex for an append: last entry that the node has in common with the leader, or its guess
+     * @param lastIndex for an append: last entry that the node has in common with the leader, or a hint for the
+     *     leader's next attempt
      */
     record Response(long term, boolean isOk, long lastIndex) {
 
@@ -84,7 +86,7 @@ final class MessageCodec {
                         .putLong(request.lastLogTerm()));
     }
 
-    /** Asks the receiver to start an election at once. */
+    /** Encodes TimeoutNow (Ongaro's dissertation, section 3.10): the receiver starts an election immediately. */
     static byte[] encodeTransfer(long term, MemberId receiver) {
         return encode(TRANSFER, term, receiver, 0, out -> {});
     }

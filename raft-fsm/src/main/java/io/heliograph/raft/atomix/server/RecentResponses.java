@@ -25,7 +25,7 @@ final class RecentResponses {
     private final long windowNanos;
     private final Map<String, Long> responseNanos = new ConcurrentHashMap<>();
     private final Set<String> unseen = ConcurrentHashMap.newKeySet();
-    /** Time of the last election that this node won; before, of the start. */
+    /** When this node last won an election; initially, when it started. */
     private volatile long leaderSinceNanos = System.nanoTime();
     /** Time of the last contact with a majority in earlier leaderships. */
     private volatile long earlierNanos = leaderSinceNanos;
@@ -46,7 +46,7 @@ final class RecentResponses {
         leaderSinceNanos = System.nanoTime();
     }
 
-    /** This leader has committed an entry of its term. */
+    /** Records that this leader has committed an entry of its term. */
     void committed(long index) {
         firstCommit = Math.min(firstCommit, index);
     }
@@ -100,7 +100,7 @@ final class RecentResponses {
         return now - Math.min(age, now - leaderSinceNanos);
     }
 
-    /** Returns the voters that do not respond, if the others are no majority; nothing if they are one. */
+    /** Returns the unresponsive voters if the remaining ones are not a majority; otherwise an empty list. */
     List<String> missingOf(Collection<GroupMember> members) {
         List<String> voters = members.stream()
                 .filter(GroupMember::voting)

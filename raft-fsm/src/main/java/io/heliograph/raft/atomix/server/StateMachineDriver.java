@@ -20,17 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies committed entries to the state machine, once and in order, and takes and restores its snapshots. Any exception of
- * the state machine ends the process: a node that skipped an entry would differ from the others.
+ * Applies committed entries to the state machine, once and in order, and takes and restores its snapshots. Any
+ * exception of the state machine terminates the process: a node that skipped an entry would diverge from the others.
  *
- * <p>Threads: the state machine is called on the state thread only. Other methods run on the Raft thread, unless they say
- * otherwise.
+ * <p>Threads: the state machine is called on the state thread only. Other methods run on the Raft thread, unless they
+ * say otherwise.
  */
 final class StateMachineDriver {
 
     private static final Logger LOG = LoggerFactory.getLogger(StateMachineDriver.class);
 
-    /** A longer log is shortened by a snapshot. It is in memory. */
+    /** The log is held in memory; above this size, a snapshot is taken to compact it. */
     private static final long MAX_LOG_BYTES = 8L * 1024 * 1024;
 
     private static final int DIGESTS = 32;
@@ -45,9 +45,9 @@ final class StateMachineDriver {
     private final Map<Long, CompletableFuture<CommitOutcome>> outcomes = new ConcurrentHashMap<>();
     private long handedOver;
     private boolean isShortening;
-    /** The state thread. */
+    /** Position of the last applied entry. Confined to the state thread. */
     private LogPosition last;
-    /** Digests of the state by log index. The state thread. */
+    /** Digests of the state by log index. Confined to the state thread. */
     private final Map<String, String> digests = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -123,7 +123,7 @@ final class StateMachineDriver {
         return outcomes.computeIfAbsent(index, appended -> new CompletableFuture<>());
     }
 
-    /** Nobody knows whether the group will commit the entries that this node appended and did not commit. */
+    /** Completes all pending appends as unknown: the next leader may or may not commit them. */
     void leadershipLost() {
         outcomes.forEach((index, outcome) -> {
             if (index > raft.getCommitIndex() && outcomes.remove(index, outcome)) {
@@ -162,7 +162,7 @@ final class StateMachineDriver {
         return future;
     }
 
-    /** The snapshot thread. */
+    /** Runs on the snapshot thread. */
     private void store(SnapshotEnvelope snapshot, CompletableFuture<Long> future) {
         try {
             raft.snapshot().store(snapshot);
@@ -172,14 +172,14 @@ final class StateMachineDriver {
         }
         int size = snapshot.application().array().length;
         raft.getThreadContext().execute(() -> {
-            // up to this size, the entries are a faster way for a member to catch up
+            // up to this size, a member catches up faster from the log than from a snapshot
             raft.log().compact(snapshot.position().index(), Math.min(size, 4 * settings.snapshotPartBytes()));
             LOG.info("Stored snapshot {} of {} bytes", snapshot.position().index(), size);
             future.complete(raft.snapshot().position().index());
         });
     }
 
-    // ---- comparison of nodes
+    // ---- divergence detection
 
     private void recordDigest() {
         String digest = stateMachine.digest();

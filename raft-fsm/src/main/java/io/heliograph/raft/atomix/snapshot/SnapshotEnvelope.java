@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes application) {
 
-    /** Bytes that are not copied; nobody may change them. */
+    /** A byte array that is not copied and must not be modified. */
     @SuppressWarnings("ArrayRecordComponent")
     public record Bytes(byte[] array) {}
 
@@ -56,7 +56,7 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
         if (version == 1) {
             throw new IOException(
                     "the snapshot is from a development build before 0.1.0, which this version cannot read;"
-                            + " create a new group and register the clusters again (docs/upgrading.md)");
+                            + " create a new group and register the clusters again (docs/how-to/upgrading.md)");
         }
         if (version != VERSION) {
             throw new IOException("the snapshot has version " + version + ", supported is " + VERSION

@@ -27,12 +27,13 @@ import org.jspecify.annotations.Nullable;
  * <h2>The model</h2>
  *
  * <ul>
- *   <li>What a force covers is there: the bytes and the length of a file, the names in a directory. A force of a file
- *       says nothing about its name, one of a directory nothing about what is in the files.
- *   <li>Of what no force covers, anything may be there. Of the bytes: all, none, those up to some moment, any of the
- *       writes, or any sectors of 512 bytes of any of them, in any order. Of the changes of a length: any.
- *   <li>Of the names: each one by itself means what it meant at some moment since the directory was forced. So a rename
- *       may be seen at its new name and not at its old, or the other way round, and a later change without an earlier.
+ *   <li>Whatever an fsync covers is durable: the bytes and the length of a file, the names in a directory. An fsync of
+ *       a file does not cover its name, and an fsync of a directory does not cover the content of its files.
+ *   <li>Any subset of the remaining changes may be durable. Of the bytes: all, none, those up to some moment, any of
+ *       the writes, or any sectors of 512 bytes of any of them, in any order. Of the changes of a length: any.
+ *   <li>Of the names: each one independently refers to the file that it referred to at some moment since the
+ *       directory's last fsync. So a rename may be seen at its new name and not at its old, or the other way round, and
+ *       a later change without an earlier.
  *   <li>A sector is written whole or not at all, and what is not written to does not change.
  * </ul>
  *
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskImage {
 
-    /** What may come to the disk without a force. */
+    /** A change that may reach the disk without an fsync. */
     private enum Loss {
         ALL,
         NONE,
@@ -73,7 +74,7 @@ public final class DiskImage {
         this.root = trace.rootInode();
     }
 
-    /** Goes on to a later point of the trace. */
+    /** Advances to a later point of the trace. */
     public void advance(int cut) {
         for (; position < cut; position++) {
             Event event = events.get(position);
@@ -139,7 +140,7 @@ public final class DiskImage {
         }
     }
 
-    /** Leaves the zeros at the end to the file system. */
+    /** Omits trailing zeros, which the file system supplies. */
     private static void store(Path file, byte[] content) throws IOException {
         int end = content.length;
         while (end > 0 && content[end - 1] == 0) {

@@ -15,12 +15,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that was done to the files of some directories, and everything that was promised meanwhile, in one order.
+ * All operations on the files of some directories, and all acknowledgements, in one total order.
  *
- * <p>Recorded are the directories of nodes, that is the children of the root, and the files in them. What lies deeper
- * is scratch. An event is recorded when it has happened, a force with what had happened before it began.
+ * <p>It records the nodes' directories (the children of the root) and the files in them; deeper paths are scratch
+ * space. An event is recorded when it has happened, and an fsync covers the events before its start.
  *
- * <p>{@link java.io.RandomAccessFile} does not pass the provider. The library creates segments with it; what it did to a
+ * <p>{@link java.io.RandomAccessFile} bypasses the provider. The library creates segments with it; what it did to a
  * file shows when the file is next opened, and is recorded then.
  *
  * <p>Threads: any.
@@ -29,7 +29,7 @@ public final class DiskTrace {
 
     static final int SECTOR = 512;
 
-    /** Stands for a file or directory whatever it is called. */
+    /** Identifies a file or directory independently of its name, like an inode. */
     static final class Inode {
         final boolean directory;
         /** Content as the processes see it. */
@@ -48,10 +48,10 @@ public final class DiskTrace {
 
     record Length(Inode inode, long length) implements Event {}
 
-    /** A name in a directory now means this, or nothing. */
+    /** A directory entry now refers to this file, or was removed. */
     record Name(Inode directory, String name, @Nullable Inode target) implements Event {}
 
-    /** A force came back; it covers what was recorded before {@code covered}. */
+    /** An fsync returned; it covers the events before {@code covered}. */
     record Force(Inode inode, int covered) implements Event {}
 
     /** A caller received an acknowledgement. */
@@ -63,7 +63,7 @@ public final class DiskTrace {
     private final List<Event> events = new ArrayList<>();
     private final Map<Path, Inode> names = new HashMap<>();
 
-    /** @param root a directory that exists, on disk whatever happens */
+    /** @param root an existing directory that is assumed to be durable */
     public DiskTrace(Path root) {
         this.root = RecordingProvider.unwrap(root.toAbsolutePath());
         names.put(this.root, new Inode(true));
@@ -106,7 +106,7 @@ public final class DiskTrace {
         return events.size();
     }
 
-    /** What was promised, by position. */
+    /** The acknowledgements, by position. */
     public synchronized SortedMap<Integer, Object> promises() {
         SortedMap<Integer, Object> promises = new TreeMap<>();
         for (int i = 0; i < events.size(); i++) {
@@ -117,7 +117,7 @@ public final class DiskTrace {
         return promises;
     }
 
-    /** Where something rare was done: a name changed, or something was wiped or cut off. */
+    /** Positions of rare operations: a name changed, or a file was zeroed or truncated. */
     public synchronized List<Integer> turns() {
         List<Integer> turns = new ArrayList<>();
         for (int i = 0; i < events.size(); i++) {
@@ -143,7 +143,7 @@ public final class DiskTrace {
         return inode;
     }
 
-    /** Takes note of what came to a file past the provider. */
+    /** Records changes to a file that bypassed the provider. */
     synchronized void lookAt(Path real) throws IOException {
         if (!Files.isRegularFile(real)) {
             return;

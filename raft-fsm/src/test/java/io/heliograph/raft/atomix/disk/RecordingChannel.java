@@ -9,7 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 
-/** A real channel; tells the trace of writes, truncations and forces. */
+/** Wraps a real channel, and records its writes, truncations and fsyncs in the trace. */
 final class RecordingChannel extends FileChannel {
 
     private final FileChannel real;

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Hands out {@link RecordingPath}s, so that what is done to them comes to the {@link RecordingProvider}. */
+/** Creates {@link RecordingPath}s, so that operations on them reach the {@link RecordingProvider}. */
 final class RecordingFileSystem extends FileSystem {
 
     private final RecordingProvider provider;

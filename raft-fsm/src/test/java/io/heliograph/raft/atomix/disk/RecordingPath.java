@@ -10,7 +10,7 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import org.jspecify.annotations.Nullable;
 
-/** A path of the {@link RecordingFileSystem}; a real one within. */
+/** A path of the {@link RecordingFileSystem} that wraps a real path. */
 final class RecordingPath implements Path {
 
     private final RecordingFileSystem fileSystem;

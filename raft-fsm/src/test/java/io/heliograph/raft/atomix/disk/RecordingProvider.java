@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The default file system of a JVM that is started with {@code -Djava.nio.file.spi.DefaultFileSystemProvider} and this
- * class: does what the real one does, and tells the {@link DiskTrace} that is installed of every change.
+ * class: it delegates to the real one, and records every change in the installed {@link DiskTrace}.
  */
 public final class RecordingProvider extends FileSystemProvider {
 

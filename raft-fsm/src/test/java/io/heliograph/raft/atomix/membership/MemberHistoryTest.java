@@ -8,7 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Row 18 of docs/guard.md. */
+/** Row 18 of docs/design/guard.md. */
 class MemberHistoryTest {
 
     private final MemberHistory history = new MemberHistory(new MemberHistory.MemberList(0, members("a")));
@@ -26,7 +26,7 @@ class MemberHistoryTest {
     }
 
     @Test
-    void when_a_snapshot_replaces_a_log_with_an_uncommitted_list_then_the_list_of_the_snapshot_is_in_force() {
+    void when_a_snapshot_replaces_a_log_with_an_uncommitted_list_then_the_list_of_the_snapshot_is_in_effect() {
         history.appended(20, entry("a", "b"));
         history.appended(40, entry("a", "b", "uncommitted"));
 
@@ -38,7 +38,7 @@ class MemberHistoryTest {
     }
 
     @Test
-    void when_a_list_was_appended_after_the_snapshot_then_it_stays_in_force() {
+    void when_a_list_was_appended_after_the_snapshot_then_it_stays_in_effect() {
         history.appended(20, entry("a", "b"));
         history.appended(40, entry("a", "b", "c"));
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class MemberListUpdateTest {
 
-    /** Otherwise, whoever has the certificate of the old node could take part. */
+    /** Otherwise, any holder of the old node's certificate could act as the member. */
     @Test
     void when_a_member_is_replaced_then_it_has_no_vote_and_needs_a_new_certificate() {
         TreeMap<String, GroupMember> members = new TreeMap<>();

@@ -200,7 +200,7 @@ final class ForgedPeers implements AutoCloseable {
     /** Makes "b" respond with this identity. Returns how often it was asked. */
     AtomicInteger identify(NodeIdentity identity) {
         AtomicInteger requests = new AtomicInteger();
-        peer.serveAnyone(JoinProcedure.WHO, request -> {
+        peer.serveAnyone(JoinProcedure.IDENTITY, request -> {
             requests.incrementAndGet();
             return CompletableFuture.completedFuture(identity.encode());
         });

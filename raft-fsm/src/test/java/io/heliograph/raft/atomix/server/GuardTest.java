@@ -39,7 +39,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sends messages to one real node in orders in which the library alone breaks a rule of Raft. See docs/guard.md. */
+/** Sends messages to one real node in orders in which the library alone breaks a rule of Raft. See docs/design/guard.md. */
 @Execution(ExecutionMode.CONCURRENT)
 class GuardTest {
 
@@ -73,7 +73,7 @@ class GuardTest {
     }
 
     @Test
-    void when_a_node_voted_and_heard_the_leader_and_restarts_then_it_votes_for_nobody_else_in_that_term()
+    void when_a_node_voted_and_heard_the_leader_and_restarts_then_it_votes_for_no_other_candidate_in_that_term()
             throws Exception {
         assertThat(peers.vote(5, "b", 0, 0)).isTrue();
         peers.append(5, "b", 0, 0, 0, ForgedPeers.commands(5, 1, 1));
@@ -84,16 +84,18 @@ class GuardTest {
         assertThat(peers.vote(6, "c", 1, 5)).isTrue();
     }
 
-    /** Its first vote could otherwise elect a leader without an entry that it had acknowledged before. */
+    /**
+     * Its first vote could otherwise elect a leader that lacks an entry that it acknowledged before it lost its disk.
+     */
     @Test
-    void when_a_node_was_admitted_with_an_empty_disk_then_it_votes_for_nobody_with_a_shorter_log() throws Exception {
+    void when_a_node_was_admitted_with_an_empty_disk_then_it_rejects_candidates_with_a_shorter_log() throws Exception {
         peers.readmit(new LogPosition(7, 2));
 
         assertThat(peers.vote(3, "b", 6, 2)).isFalse();
         assertThat(peers.vote(3, "c", 7, 2)).isTrue();
     }
 
-    /** Otherwise, a candidate whose list gives the node a vote could need it for ever. */
+    /** Otherwise, a candidate that regards the node as a voter could wait for its vote forever. */
     @Test
     void when_a_node_had_no_vote_for_its_last_entries_then_it_votes_for_a_candidate_without_them() {
         peers.append(1, "b", 0, 0, 0, List.of(ForgedPeers.members(1, "a", "a", "b", "c")));
@@ -103,7 +105,7 @@ class GuardTest {
         assertThat(peers.vote(4, "c", 1, 1)).isTrue();
     }
 
-    /** The library alone would raise the term at each timeout, and depose the leader when the network is well again. */
+    /** The library alone would raise the term at each timeout, and depose the leader when the network recovers. */
     @Test
     void when_a_candidate_gets_no_votes_then_it_raises_the_term_only_once() throws Exception {
         peers.restart(Duration.ofMillis(10));
@@ -290,7 +292,7 @@ class GuardTest {
     }
 
     @Test
-    void when_a_member_list_is_truncated_then_the_previous_one_is_in_force_again() {
+    void when_a_member_list_is_truncated_then_the_previous_one_is_in_effect_again() {
         List<GroupMember> before = peers.node().members();
         peers.append(1, "b", 0, 0, 0, ForgedPeers.commands(1, 1, 3));
         peers.append(1, "b", 3, 1, 0, List.of(ForgedPeers.members(1, "", "a", "b", "c", "d")));
@@ -302,7 +304,7 @@ class GuardTest {
     }
 
     @Test
-    void when_a_member_list_is_not_committed_then_it_is_in_force_also_after_a_restart() throws Exception {
+    void when_a_member_list_is_not_committed_then_it_is_in_effect_also_after_a_restart() throws Exception {
         peers.append(1, "b", 0, 0, 0, List.of(ForgedPeers.members(1, "", "a", "b", "c", "d")));
         peers.restart();
 
@@ -311,7 +313,7 @@ class GuardTest {
 
     /** The candidate counts with its own member list; this node's may be older. */
     @Test
-    void when_a_node_or_the_candidate_is_no_voter_in_its_list_then_it_votes_all_the_same() throws Exception {
+    void when_a_node_or_the_candidate_is_no_voter_in_its_list_then_it_still_votes() throws Exception {
         peers.append(1, "b", 0, 0, 1, List.of(ForgedPeers.members(1, "a", "a", "b", "c")));
 
         assertThat(peers.vote(2, "new", 0, 0)).as("short log").isFalse();
@@ -457,7 +459,7 @@ class GuardTest {
         await().atMost(Group.PATIENCE).until(() -> peers.node().status().term() > term);
     }
 
-    /** It may not know yet what the one before it had committed. */
+    /** A new leader may not know yet what its predecessor committed. */
     @Test
     void when_a_new_leader_has_committed_nothing_then_the_state_does_not_count_as_current() {
         peers.append(1, "b", 0, 0, 5, ForgedPeers.commands(1, 1, 5));
@@ -503,7 +505,10 @@ class GuardTest {
                         > 1);
     }
 
-    /** The library alone would begin again, and a distant member would get no snapshot while failovers go on. */
+    /**
+     * The library alone would restart the transfer, and a distant member would get no snapshot while masters keep
+     * changing.
+     */
     @Test
     void when_there_is_a_newer_snapshot_between_two_parts_then_the_transfer_continues() throws Exception {
         String text = "x".repeat(60_000);

@@ -20,7 +20,7 @@ class LibraryLogTest {
     Path directory;
 
     @Test
-    void when_a_member_needs_an_entry_that_is_gone_then_its_reader_asks_for_the_snapshot() throws Exception {
+    void when_a_member_needs_an_entry_that_is_gone_then_its_reader_requires_the_snapshot() throws Exception {
         RaftDirectory files = RaftDirectory.open(directory.resolve("raft"));
         DurableLog.create(files, LogPosition.START);
         DurableLog log = DurableLog.open(files, LogPosition.START, (code, message, cause) -> {});

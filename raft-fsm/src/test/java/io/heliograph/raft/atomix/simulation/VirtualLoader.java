@@ -12,8 +12,8 @@ import org.objectweb.asm.commons.ClassRemapper;
 import org.objectweb.asm.commons.SimpleRemapper;
 
 /**
- * Loads the nodes and the Raft library anew, with virtual threads, clock and random numbers in place of the real ones. The
- * library creates its own threads and reads the system clock, so this is the only way to control it.
+ * Reloads the classes of the nodes and the Raft library, with virtual threads, clock and random numbers in place of the
+ * real ones. The library creates its own threads and reads the system clock, so this is the only way to control it.
  */
 public final class VirtualLoader extends ClassLoader {
 

@@ -113,7 +113,8 @@ public final class VirtualNetwork {
                         process,
                         timeout.toNanos(),
                         () -> response.completeExceptionally(new TimeoutException("no response from " + member)));
-                // Raft survives doubled messages; a connection does not double requests, and writes depend on that
+                // Raft tolerates duplicate messages; a connection never duplicates a request, and forwarded writes
+                // depend on that
                 boolean isWrite = subject.endsWith("-append") || subject.endsWith("-members");
                 boolean[] isDelivered = new boolean[1];
                 transmit(id, member, request.length, response, () -> {

@@ -53,12 +53,12 @@ public final class VirtualTime {
             frozenUntil = Math.max(frozenUntil, current().now()) + forNanos;
         }
 
-        /** When the process went on, or goes on, after its last pause. */
+        /** When the process resumed, or will resume, after its last pause. */
         public long frozenUntil() {
             return frozenUntil;
         }
 
-        /** Time until the process goes on. */
+        /** Time until the process resumes. */
         long pause() {
             return Math.max(0, frozenUntil - current().now());
         }
@@ -68,7 +68,7 @@ public final class VirtualTime {
             diskNanos = nanos;
         }
 
-        /** Another thread than the disk thread writes: nothing else happens meanwhile. */
+        /** A write outside the disk thread blocks the whole process. */
         void awaitDisk() {
             freeze(diskNanos);
             frozenUntil = Math.max(frozenUntil, diskStallsUntil);

@@ -1,0 +1,108 @@
+package io.heliograph.daemon.cli;
+
+import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code heliograph cluster configure}. */
+@Command(
+        name = "configure",
+        description = {
+            "Change the monitored servers or the failover settings of a cluster.",
+            "Changes only what is given, and never ends a cooldown. Repeat an option to name several servers."
+        },
+        footer = {
+            "heliograph cluster configure orders --auto-failover",
+            "heliograph cluster configure orders --server db4:3306@dc2 --no-promote db4:3306",
+            "heliograph cluster configure orders --no-promote none --max-data-loss 5s"
+        })
+final class ClusterConfigureCommand extends WriteCommand {
+
+    @Parameters(paramLabel = "ALIAS", description = ALIAS)
+    String alias = "";
+
+    @Option(
+            names = "--server",
+            paramLabel = "SERVER[@DC]",
+            description = "Monitor this server, or declare its data centre; @none clears the declaration.")
+    List<String> servers = List.of();
+
+    @Option(names = "--remove-server", paramLabel = "SERVER", description = "Stop monitoring this server.")
+    List<String> removeServers = List.of();
+
+    @Option(
+            names = "--no-monitor",
+            description =
+                    "Stop monitoring the cluster, and discard all its other settings. Its master stays published.")
+    boolean noMonitor;
+
+    @Option(names = "--kind", paramLabel = "KIND", description = "mysql, mariadb or postgresql.")
+    @Nullable
+    String kind;
+
+    @Option(
+            names = "--auto-failover",
+            negatable = true,
+            description = "Fail over automatically when the master is dead. Needs semi-synchronous replication, or"
+                    + " --max-data-loss.")
+    @Nullable
+    Boolean autoFailover;
+
+    @Option(
+            names = "--max-data-loss",
+            paramLabel = "TIME|none",
+            description =
+                    "With asynchronous replication, an automatic failover may lose the writes of at most this time,"
+                            + " 3s to 50s. With none, semi-synchronous replication must prove that nothing is lost.")
+    @Nullable
+    String maxDataLoss;
+
+    @Option(
+            names = "--no-promote",
+            paramLabel = "SERVER|none",
+            description = "Never promote this server. Replaces the current list.")
+    List<String> noPromote = List.of();
+
+    @Option(
+            names = "--prefer",
+            paramLabel = "SERVER|none",
+            description = "Prefer this candidate, in the order given. Replaces the current list.")
+    List<String> prefer = List.of();
+
+    @Option(
+            names = "--same-dc-only",
+            negatable = true,
+            description = "Fail over automatically only within the master's data centre. Every server needs a declared"
+                    + " data centre.")
+    @Nullable
+    Boolean sameDcOnly;
+
+    @Option(
+            names = "--force",
+            description = "Enable automatic failover despite the problems that are marked with --force.")
+    boolean force;
+
+    @Override
+    public Integer call() {
+        RequestBody body = new RequestBody()
+                .list("addServers", RequestBody.addresses(servers))
+                .dataCentres(servers)
+                .list("removeServers", removeServers)
+                .put("monitor", noMonitor ? Boolean.FALSE : null)
+                .put("kind", kind)
+                .put("autoFailover", autoFailover)
+                .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
+                .replacement("noPromote", noPromote)
+                .replacement("prefer", prefer)
+                .put("sameDcOnly", sameDcOnly);
+        if (body.text().equals("{}")) {
+            throw new CliException(ExitCodes.USAGE, "no setting given; see heliograph cluster configure --help");
+        }
+        return write(
+                "PATCH", ClusterCommand.path(alias), body.flag("force", force).text());
+    }
+}

@@ -1,0 +1,107 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Table;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code heliograph cluster show}. */
+@Command(
+        name = "show",
+        description = "Show the master, settings, candidates and probe results of a cluster.",
+        footer = "heliograph cluster show orders")
+final class ClusterShowCommand extends ClientCommand {
+
+    @Parameters(paramLabel = "ALIAS", description = ALIAS)
+    String alias = "";
+
+    @Override
+    public Integer call() {
+        ApiClient api = api();
+        JsonNode topology = api.find(ClusterCommand.path(alias) + "/topology");
+        boolean isMonitored = !topology.isMissingNode();
+        JsonNode cluster = isMonitored ? topology : api.get(ClusterCommand.path(alias));
+        noteAge(cluster);
+        if (printedAsJson(cluster)) {
+            return ExitCodes.DONE;
+        }
+        printLine("master " + cluster.path("master").asText() + suffix(": ", cluster.path("message")));
+        if (cluster.path("blank").asBoolean()) {
+            printLine("the keys are empty until a master is published");
+        }
+        ClusterText.settings(cluster).forEach(this::printLine);
+        if (isMonitored) {
+            printOperation(topology);
+            printCandidates(topology);
+            printProbes(topology);
+        }
+        return ExitCodes.DONE;
+    }
+
+    private void printOperation(JsonNode topology) {
+        JsonNode operation = topology.path("lastOperation");
+        String blocker = suffix(": ", topology.path("blocker"));
+        if (!operation.path("phase").asText("done").equals("done")) {
+            printLine(operation.path("kind").asText() + " running: "
+                    + operation.path("from").asText() + " -> "
+                    + operation.path("to").asText() + ", "
+                    + operation.path("phase").asText() + blocker);
+        } else if (!blocker.isEmpty()) {
+            printLine("blocker" + blocker);
+        }
+    }
+
+    private void printCandidates(JsonNode topology) {
+        List<String> eligible = new ArrayList<>();
+        List<String> blocked = new ArrayList<>();
+        for (JsonNode server : topology.path("servers")) {
+            if (server.path("eligible").asBoolean()) {
+                eligible.add(server.path("server").asText());
+            }
+            String blocker = suffix(" ", server.path("blocker"));
+            if (!blocker.isEmpty()) {
+                blocked.add("not a candidate: " + server.path("server").asText() + blocker);
+            }
+        }
+        String first = suffix("; first ", topology.path("candidate"));
+        printLine("candidates: " + (eligible.isEmpty() ? "none" : String.join(", ", eligible))
+                + (first.isEmpty() ? "" : first + suffix(", ", topology.path("candidateReason"))));
+        blocked.forEach(this::printLine);
+    }
+
+    private void printProbes(JsonNode topology) {
+        Table table = new Table(List.of("SERVER", "NODE", "ROLE", "SINCE", "SOURCE", "NOTE"), "ROLE");
+        for (JsonNode server : topology.path("servers")) {
+            for (Map.Entry<String, JsonNode> byNode : server.path("probes").properties()) {
+                JsonNode probe = byNode.getValue();
+                table.row(
+                        server.path("server").asText(),
+                        byNode.getKey(),
+                        ClusterText.role(probe),
+                        since(probe.path("sinceMillis").asLong()),
+                        probe.path("source").asText("")
+                                + (probe.path("receiving").asBoolean() ? ", connected" : ""),
+                        probe.path("note").asText());
+            }
+        }
+        print(table);
+    }
+
+    /** The separator and the text; empty if the text is missing, null or empty. */
+    private static String suffix(String separator, JsonNode text) {
+        return text.asText("").isEmpty() ? "" : separator + text.asText();
+    }
+
+    private static String since(long millis) {
+        Duration time = Duration.ofMillis(millis);
+        return time.toHours() > 2
+                ? time.toHours() + " h"
+                : time.toMinutes() > 2 ? time.toMinutes() + " min" : time.toSeconds() + " s";
+    }
+}

@@ -1,0 +1,53 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Table;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code heliograph history}. */
+@Command(
+        name = "history",
+        description = "List the latest changes of master, newest first.",
+        footer = "heliograph history orders --limit 5")
+final class HistoryCommand extends ClientCommand {
+
+    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")
+    @Nullable
+    String alias;
+
+    @Option(names = "--limit", paramLabel = "NUMBER", description = "Maximum number of entries; default: 20.")
+    int limit = 20;
+
+    @Override
+    public Integer call() {
+        var found = ApiClient.texts(List.of());
+        for (JsonNode change : api().get("/v1/history")) {
+            if (found.size() < limit
+                    && (alias == null || change.path("cluster").asText().equals(alias))) {
+                found.add(change);
+            }
+        }
+        if (found.isEmpty() && alias != null) {
+            api().get(ClusterCommand.path(alias)); // fails for a mistyped alias
+        }
+        if (!printedAsJson(found)) {
+            Table table = new Table(List.of("TIME", "CLUSTER", "KIND", "OLD MASTER", "NEW MASTER", "BY", "REASON"));
+            found.forEach(change -> table.row(
+                    change.path("time").asText(),
+                    change.path("cluster").asText(),
+                    change.path("kind").asText(),
+                    change.path("from").asText(),
+                    change.path("to").asText(),
+                    change.path("by").asText(),
+                    change.path("reason").asText()));
+            print(table);
+        }
+        return ExitCodes.DONE;
+    }
+}

@@ -1,0 +1,126 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Placement;
+import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.topology.Condition;
+import io.heliograph.daemon.topology.TopologyMonitor;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}. */
+public record ClusterJson(LocalNode node, TopologyMonitor monitor) {
+
+    ObjectNode of(RegisteredCluster cluster) {
+        ObjectNode json = Json.object()
+                .put("alias", cluster.alias())
+                .put("name", cluster.name().toString());
+        json.put("master", cluster.master().address().toString());
+        json.put("revision", cluster.revision().value());
+        addState(cluster, json);
+        node.addAge(json);
+        ArrayNode entries = json.putArray("entries");
+        node.machine().state().desired().get(cluster.head()).ifPresent(set -> set.entries()
+                .forEach(entry -> entries.add(WriteHandler.entry(entry))));
+        ObjectNode stores = json.putObject("delivered").putObject(node.id());
+        node.delivery().delivered(Map.of(cluster.head(), cluster.revision())).forEach(stores::put);
+        return json;
+    }
+
+    /** Adds {@code blank} and, for a monitored cluster, its condition and settings. */
+    void addState(RegisteredCluster cluster, ObjectNode json) {
+        boolean isBlank = node.machine().state().isBlank(cluster);
+        json.put("blank", isBlank);
+        monitor.status(cluster.alias()).ifPresent(status -> {
+            json.put("condition", status.condition().text());
+            json.put("severity", status.condition().severity().text());
+            json.put("since", status.since().toString());
+            json.put("message", status.message());
+            json.put("command", status.command(cluster.alias()));
+            json.put("proposal", Objects.toString(status.proposal(), null));
+        });
+        if (isBlank) {
+            json.put("severity", Condition.Severity.CRITICAL.text());
+        }
+        cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(settings, cluster.restrictions())));
+    }
+
+    private ObjectNode monitoring(ClusterSettings settings, FailoverRestrictions restrictions) {
+        FailoverPolicy policy = settings.policy();
+        Placement placement = settings.placement();
+        ObjectNode json = Json.object().put("kind", settings.kind().name().toLowerCase(Locale.ROOT));
+        json.set("servers", addresses(settings.servers()));
+        ObjectNode dataCentres = json.putObject("dataCentres");
+        settings.servers().stream()
+                .filter(placement.dataCentres()::containsKey)
+                .forEach(server -> dataCentres.put(
+                        server.toString(), placement.dataCentres().get(server)));
+        json.put("autoFailover", policy.isAutomatic()).put("suspended", policy.isSuspended());
+        long maxDataLoss = policy.maxDataLossMillis();
+        json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
+        json.set("noPromote", addresses(policy.noPromote()));
+        json.set("prefer", addresses(placement.preferred()));
+        json.put("sameDcOnly", placement.isSameDcOnly());
+        json.put("cooldownUntil", deadline(restrictions.cooldownUntil()));
+        json.put(
+                "pausedUntil",
+                deadline(Math.max(node.machine().state().pausedUntil(), restrictions.pausedUntil(null))));
+        ArrayNode maintenance = json.putArray("maintenance");
+        for (FailoverRestrictions.Pause pause : restrictions.pauses()) {
+            String until = deadline(pause.until());
+            if (pause.server() != null && until != null) {
+                maintenance
+                        .addObject()
+                        .put("server", pause.server().toString())
+                        .put("until", until)
+                        .put("reason", pause.reason());
+            }
+        }
+        return json;
+    }
+
+    /** Adds the field {@code cluster}, the state after the write, to the response of a successful write. */
+    ApiResponse withCluster(ApiResponse written, String alias) {
+        return node.machine()
+                .state()
+                .clusters()
+                .get(alias)
+                .map(cluster -> with(written, "cluster", of(cluster)))
+                .orElse(written);
+    }
+
+    /** Adds a field to the response of a successful write; returns a problem unchanged. */
+    static ApiResponse with(ApiResponse written, String field, @Nullable JsonNode value) {
+        return Json.parseObject(written)
+                .filter(body -> written.contentType().equals(ApiResponse.JSON))
+                .map(body -> ApiResponse.json(written.status(), body.set(field, value)))
+                .orElse(written);
+    }
+
+    /** Formats milliseconds since 1970 as RFC 3339; null if that time has passed. */
+    static @Nullable String deadline(long millis) {
+        return millis > System.currentTimeMillis()
+                ? Instant.ofEpochSecond(millis / 1000).toString()
+                : null;
+    }
+
+    static ArrayNode addresses(Collection<HostPort> servers) {
+        return Json.array(servers.stream().map(HostPort::toString).toList());
+    }
+}

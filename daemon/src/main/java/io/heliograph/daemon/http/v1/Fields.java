@@ -1,0 +1,89 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.ProblemKind;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Parses the fields that the requests about clusters have in common. Each method throws {@link HttpProblem} 400 for a bad value. */
+final class Fields {
+
+    private Fields() {}
+
+    /** The alias in the path, which need not be registered. */
+    static String alias(ApiRequest request) {
+        String alias = request.path("alias");
+        return HttpProblem.valid("", () -> {
+            Command.checkAlias(alias);
+            return alias;
+        });
+    }
+
+    static HostPort address(String field, String text) {
+        return HttpProblem.valid("the field " + field + ": ", () -> HostPort.parse(text));
+    }
+
+    static Optional<HostPort> optionalAddress(ObjectNode body, String field) {
+        return Json.text(body, field).map(text -> address(field, text));
+    }
+
+    /** Empty if the field is absent or null; an empty list is a value. */
+    static Optional<List<HostPort>> addresses(ObjectNode body, String field) {
+        if (!body.hasNonNull(field)) {
+            return Optional.empty();
+        }
+        if (!body.get(field).isArray()) {
+            throw invalid(field, "should be a list");
+        }
+        List<HostPort> addresses = new ArrayList<>();
+        body.get(field).forEach(server -> addresses.add(address(field, server.asText())));
+        return Optional.of(addresses);
+    }
+
+    static Optional<Boolean> optionalFlag(ObjectNode body, String field) {
+        return body.hasNonNull(field) ? Optional.of(Json.flag(body, field)) : Optional.empty();
+    }
+
+    static Optional<Monitoring.Kind> kind(ObjectNode body) {
+        return Json.text(body, "kind").map(text -> switch (text.toLowerCase(Locale.ROOT)) {
+            case "mysql", "mariadb" -> Monitoring.Kind.MYSQL;
+            case "postgresql" -> Monitoring.Kind.POSTGRESQL;
+            default -> throw invalid("kind", "should be mysql, mariadb or postgresql, not '" + text + "'");
+        });
+    }
+
+    /** Empty if the field is absent. */
+    static String reason(ObjectNode body) {
+        String reason = Json.text(body, "reason").orElse("");
+        if (reason.length() > Command.MAX_REASON) {
+            throw invalid("reason", "has more than " + Command.MAX_REASON + " characters");
+        }
+        return reason;
+    }
+
+    /** 0 if the field is absent. */
+    static long generation(ObjectNode body) {
+        JsonNode value = body.path("generation");
+        if (value.isMissingNode() || value.isNull()) {
+            return 0;
+        }
+        if (!value.canConvertToExactIntegral() || !value.canConvertToLong() || value.longValue() < 1) {
+            throw invalid("generation", "should be a number from 1 to " + Long.MAX_VALUE);
+        }
+        return value.longValue();
+    }
+
+    /** The command line replaces "the field NAME" by the option that the user typed. */
+    static HttpProblem invalid(String field, String problem) {
+        return new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " " + problem);
+    }
+}

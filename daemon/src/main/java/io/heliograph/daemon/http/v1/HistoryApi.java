@@ -1,0 +1,83 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.raft.GroupMember;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code GET /v1/history}: the latest changes of master, with the time of delivery to each store of each member. */
+public final class HistoryApi {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private final LocalNode node;
+    /** Collects each member's delivery times, by store and revision. */
+    private final GroupQuery<String, Map<String, Map<Long, String>>> query;
+
+    public HistoryApi(LocalNode node) {
+        this.node = node;
+        this.query = new GroupQuery<>(
+                node.log(),
+                "delivery-times",
+                new GroupQuery.Type<>() {},
+                new GroupQuery.Type<>() {},
+                question -> CompletableFuture.completedFuture(ownTimes()));
+    }
+
+    public void addTo(Router router) {
+        router.addAsync("GET", "/v1/history", request -> {
+            node.checkCaughtUp();
+            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.json(200, list(times)));
+        });
+    }
+
+    private Map<String, Map<Long, String>> ownTimes() {
+        Map<String, Map<Long, String>> stores = new HashMap<>();
+        node.delivery().times().forEach((store, times) -> {
+            Map<Long, String> byRevision = new HashMap<>();
+            times.forEach((revision, time) ->
+                    byRevision.put(revision.value(), time.equals(Instant.EPOCH) ? "unknown" : time.toString()));
+            stores.put(store, byRevision);
+        });
+        return stores;
+    }
+
+    private ArrayNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
+        ArrayNode list = Json.array();
+        List<MasterChange> all = node.machine().state().history().all();
+        for (int i = all.size() - 1; i >= 0; i--) {
+            MasterChange change = all.get(i);
+            long revision = change.revision().value();
+            ObjectNode entry = list.addObject()
+                    .put("cluster", change.alias())
+                    .put("kind", change.kind().text())
+                    .put("from", change.from().toString())
+                    .put("to", change.to().toString())
+                    .put("reason", change.reason())
+                    .put("by", change.by())
+                    .put("revision", revision)
+                    .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
+            ObjectNode delivered = entry.putObject("delivered");
+            ArrayNode unreachable = entry.putArray("unreachable");
+            times.forEach((member, stores) -> stores.ifPresentOrElse(
+                    known -> {
+                        ObjectNode json = delivered.putObject(member.id());
+                        known.forEach((store, byRevision) -> json.put(store, byRevision.get(revision)));
+                    },
+                    () -> unreachable.add(member.id())));
+        }
+        return list;
+    }
+}

@@ -1,0 +1,120 @@
+package io.heliograph.daemon.http.v1;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.ProblemKind;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.daemon.topology.ProbeResult;
+import io.heliograph.daemon.topology.Topology;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import io.heliograph.raft.GroupMember;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Keeps {@code publish} from sending applications to a read-only or dead server. Every node probes the server on a new connection,
+ * because the last periodic probe may predate a promotion.
+ *
+ * <p>Threads: any.
+ */
+final class PublishCheck {
+
+    private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1_500);
+    private static final Duration QUERY_TIMEOUT = PROBE_TIMEOUT.plusMillis(500);
+
+    private record Target(String alias, HostPort server) {}
+
+    private enum Finding {
+        WRITABLE,
+        READ_ONLY,
+        UNREACHABLE,
+        /** The node has no login, or the server responded with an error, which is a sign of life. */
+        UNKNOWN
+    }
+
+    private final LocalNode node;
+    private final Topology topology;
+    private final WriteService service;
+    private final GroupQuery<Target, Finding> query;
+
+    PublishCheck(LocalNode node, Topology topology, WriteService service) {
+        this.node = node;
+        this.topology = topology;
+        this.service = service;
+        this.query = new GroupQuery<>(
+                node.log(), "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
+    }
+
+    /**
+     * Blocks for a few seconds at most. A server that is not monitored passes unprobed: the nodes log in only where an administrator has
+     * named the server.
+     * @return warnings for the operator
+     * @throws HttpProblem 409 if the server is read-only, or a majority of the voters cannot reach it
+     */
+    List<String> check(String alias, HostPort master) {
+        HostPort server = monitoring(alias)
+                .flatMap(monitoring -> service.findServer(master, monitoring.servers()))
+                .orElse(null);
+        if (server == null) {
+            return monitoring(alias).isEmpty()
+                    ? List.of()
+                    : List.of(master + " is not a monitored server of " + alias
+                            + ", and was published without a probe; if it is mistyped, publish the right one");
+        }
+        Map<GroupMember, Optional<Finding>> findings = query.broadcastToResponsive(
+                        new Target(alias, server), QUERY_TIMEOUT)
+                .join();
+        if (findings.containsValue(Optional.of(Finding.READ_ONLY))) {
+            throw new HttpProblem(
+                    ProblemKind.CONFLICT,
+                    master + " is read-only; to promote it, run heliograph switchover " + alias + " --candidate "
+                            + server
+                            + " (failover if the master is dead). --force publishes it until the nodes detect a writable master");
+        }
+        List<GroupMember> voters =
+                findings.keySet().stream().filter(GroupMember::voting).toList();
+        List<String> cutOff = voters.stream()
+                .filter(voter -> Optional.of(Finding.UNREACHABLE).equals(findings.get(voter)))
+                .map(GroupMember::id)
+                .toList();
+        if (cutOff.size() > voters.size() / 2) {
+            throw new HttpProblem(
+                    ProblemKind.CONFLICT,
+                    master + " is unreachable from " + String.join(", ", cutOff) + "; see heliograph cluster show "
+                            + alias + "; to publish it anyway, add --force");
+        }
+        return List.of();
+    }
+
+    private Optional<Monitoring> monitoring(String alias) {
+        return node.machine().state().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
+    }
+
+    private CompletableFuture<Finding> probe(Target target) {
+        return monitoring(target.alias())
+                .filter(monitoring -> monitoring.servers().contains(target.server())
+                        && topology.prober().kinds().contains(monitoring.kind()))
+                .map(monitoring -> topology.prober()
+                        .find(monitoring.kind(), List.of(), List.of(target.server()), List.of())
+                        .thenApply(found ->
+                                finding(Objects.requireNonNull(found.servers().get(target.server()))))
+                        .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                .orElse(CompletableFuture.completedFuture(Finding.UNKNOWN));
+    }
+
+    private static Finding finding(ProbeResult result) {
+        return switch (result.state()) {
+            case REACHABLE -> result.writable() ? Finding.WRITABLE : Finding.READ_ONLY;
+            case UNREACHABLE -> Finding.UNREACHABLE;
+            case FAILED, NOT_PROBED -> Finding.UNKNOWN;
+        };
+    }
+}

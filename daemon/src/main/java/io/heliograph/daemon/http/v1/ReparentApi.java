@@ -1,0 +1,163 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.ProblemKind;
+import io.heliograph.daemon.http.server.RouteAccess;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.reparent.ReparentExecutor;
+import io.heliograph.daemon.reparent.ReparentPlanner.Plan;
+import io.heliograph.daemon.reparent.ReparentPlanner.Request;
+import io.heliograph.daemon.topology.Blocker;
+import io.heliograph.fsm.RegisteredCluster;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request. */
+public final class ReparentApi {
+
+    /** The blockers that {@code ignore} may name. A switchover never loses data. */
+    private static final List<Blocker.Kind> IGNORABLE = Arrays.stream(Blocker.Kind.values())
+            .filter(kind -> kind.isIgnorable() && kind != Blocker.Kind.POSSIBLE_DATA_LOSS)
+            .toList();
+
+    private final LocalNode node;
+    private final ReparentExecutor executor;
+    private final WriteHandler writes;
+
+    public ReparentApi(LocalNode node, ReparentExecutor executor, WriteHandler writes) {
+        this.node = node;
+        this.executor = executor;
+        this.writes = writes;
+    }
+
+    public void addTo(Router router) {
+        router.addSlow("POST", "/v1/clusters/{alias}/switchover", RouteAccess.WRITE, this::switchover);
+        router.addSlow("POST", "/v1/clusters/{alias}/failover", RouteAccess.WRITE, this::failover);
+    }
+
+    private CompletableFuture<ApiResponse> switchover(ApiRequest request) {
+        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "ignore", "reason"));
+        Request wanted = Request.switchover(
+                Fields.optionalAddress(body, "candidate").orElse(null), ignored(body), reason(body, "switchover"));
+        return reparent(request, wanted, Json.flag(body, "dryRun"));
+    }
+
+    private CompletableFuture<ApiResponse> failover(ApiRequest request) {
+        if (hasMaster(request.body())) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST,
+                    "a failover promotes a replica, and takes no master; to publish a master, run heliograph publish,"
+                            + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
+        }
+        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "force", "reason"));
+        Request wanted = Request.failover(
+                Fields.optionalAddress(body, "candidate").orElse(null),
+                Json.flag(body, "force"),
+                reason(body, "manual failover"));
+        return reparent(request, wanted, Json.flag(body, "dryRun"));
+    }
+
+    private static boolean hasMaster(String body) {
+        try {
+            return Json.parse(body).has("master");
+        } catch (JsonProcessingException e) {
+            return false; // Json.body reports the syntax error
+        }
+    }
+
+    private static String reason(ObjectNode body, String fallback) {
+        String reason = Fields.reason(body);
+        return reason.isEmpty() ? fallback : reason;
+    }
+
+    private static Set<Blocker.Kind> ignored(ObjectNode body) {
+        return body.path("ignore").equals(Json.array())
+                ? Set.of()
+                : Json.texts(body, "ignore").stream()
+                        .map(ReparentApi::ignorable)
+                        .collect(Collectors.toSet());
+    }
+
+    private static Blocker.Kind ignorable(String name) {
+        return IGNORABLE.stream()
+                .filter(kind -> kind.text().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new HttpProblem(
+                        ProblemKind.BAD_REQUEST,
+                        "the field ignore names '" + name + "', which is not an ignorable blocker; valid names: "
+                                + IGNORABLE.stream().map(Blocker.Kind::text).collect(Collectors.joining(", "))));
+    }
+
+    private CompletableFuture<ApiResponse> reparent(ApiRequest request, Request wanted, boolean isDryRun) {
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        String alias = cluster.alias();
+        String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
+        Plan plan = executor.plan(cluster, wanted);
+        ObjectNode json = describe(cluster, plan);
+        if (isDryRun) {
+            return CompletableFuture.completedFuture(ApiResponse.json(200, json));
+        }
+        List<String> problems = plan.problems();
+        if (problems.size() == 1) {
+            return CompletableFuture.completedFuture(ProblemKind.CONFLICT.response(problems.get(0), json));
+        }
+        if (!problems.isEmpty()) {
+            json.set("problems", Json.array(problems));
+            return CompletableFuture.completedFuture(
+                    ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json));
+        }
+        WriteOutcome begun = writes.commit(
+                request, () -> executor.begin(alias, plan, request.caller().nameInHistory()));
+        return begun instanceof WriteOutcome.Committed committed
+                ? executor.awaitPromotion(alias, committed)
+                        .thenApply(reparent -> result(alias, operation, json, reparent))
+                : CompletableFuture.completedFuture(writes.render(begun));
+    }
+
+    private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
+        Reparent reparent = plan.reparent();
+        ObjectNode json = Json.object()
+                .put("alias", cluster.alias())
+                .put("from", cluster.master().address().toString())
+                .put("to", reparent == null ? null : reparent.to().toString())
+                .put("lostTransactions", plan.lostTransactions());
+        ArrayNode blockers = json.putArray("blockers");
+        for (Blocker each : plan.blockers()) {
+            blockers.addObject()
+                    .put("name", each.kind().text())
+                    .put("message", each.message())
+                    .put("ignorable", each.kind().isIgnorable());
+        }
+        return json;
+    }
+
+    private ApiResponse result(String alias, String operation, ObjectNode planned, @Nullable Reparent reparent) {
+        if (reparent == null || reparent.phase() == Reparent.Phase.DEMOTING) {
+            return ProblemKind.OUTCOME_UNKNOWN.response(
+                    operation + " is still running; heliograph cluster show " + alias + " says what it waits for");
+        }
+        if (reparent.to().equals(reparent.from())) {
+            return ProblemKind.CONFLICT.response(reparent.reason());
+        }
+        return ApiResponse.json(
+                200,
+                planned.put("from", reparent.from().toString())
+                        .put("to", reparent.to().toString())
+                        .put("reason", reparent.reason())
+                        .put("revision", node.cluster(alias).revision().value()));
+    }
+}

@@ -1,0 +1,238 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.ProblemKind;
+import io.heliograph.daemon.http.server.RouteAccess;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.daemon.reparent.ReparentExecutor;
+import io.heliograph.daemon.topology.NamedServers;
+import io.heliograph.daemon.topology.ProbeResult;
+import io.heliograph.daemon.topology.Topology;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Sets clusters up: {@code cluster add}, {@code cluster configure} and {@code acknowledge}. Adding and configuring are idempotent, so that
+ * configuration management can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
+ */
+public final class SettingsApi {
+
+    private final LocalNode node;
+    private final Topology topology;
+    private final ReparentExecutor reparents;
+    private final WriteService service;
+    private final WriteHandler writes;
+    private final ClusterJson json;
+
+    public SettingsApi(
+            LocalNode node, Topology topology, ReparentExecutor reparents, WriteService service, WriteHandler writes) {
+        this.node = node;
+        this.topology = topology;
+        this.reparents = reparents;
+        this.service = service;
+        this.writes = writes;
+        this.json = new ClusterJson(node, topology.monitor());
+    }
+
+    public void addTo(Router router) {
+        router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
+                .addSlow("PATCH", "/v1/clusters/{alias}", RouteAccess.ADMIN, this::configure)
+                .addAsync("POST", "/v1/clusters/{alias}/acknowledge", this::acknowledge);
+    }
+
+    private CompletableFuture<ApiResponse> add(ApiRequest request) {
+        String given = Fields.alias(request);
+        ObjectNode body =
+                Json.body(request.body(), List.of("master", "unresolvedOk", "kind", "servers", "dataCentres", "force"));
+        HostPort master = Fields.address("master", Json.requiredText(body, "master"));
+        boolean unresolvedOk = Json.flag(body, "unresolvedOk");
+        List<HostPort> servers = Fields.addresses(body, "servers").orElse(List.of());
+        if (servers.isEmpty()
+                && (body.hasNonNull("kind") || !body.path("dataCentres").isEmpty())) {
+            throw new HttpProblem(
+                    ProblemKind.BAD_REQUEST,
+                    "a kind or a data centre applies only to a monitored cluster; name the replicas with --server");
+        }
+        if (!servers.isEmpty()) {
+            requireAdmin(request, "naming servers");
+        }
+        if (!servers.isEmpty() || given.contains(":")) {
+            node.catchUp();
+        }
+        String alias = service.aliasOf(given, master);
+        ClustersApi.checkSpace(node, alias);
+        SettingsPatch patch = new SettingsPatch(
+                body, Stream.concat(Stream.of(master), servers.stream()).toList());
+        if (!servers.isEmpty() && node.machine().state().clusters().get(alias).isEmpty()) {
+            checkNew(alias, master, patch);
+        }
+        return write(request, alias, () -> {
+            WriteOutcome outcome = service.add(alias, master, unresolvedOk);
+            if (!(outcome instanceof WriteOutcome.Committed added)) {
+                return outcome;
+            }
+            RegisteredCluster cluster = node.cluster(alias);
+            HostPort actual = cluster.master().address();
+            WriteOutcome.Committed done = actual.equals(master)
+                    ? added
+                    : added.with(List.of("the master of " + alias + " stays " + actual
+                            + "; only publish, switchover and failover change it"));
+            if (servers.isEmpty()) {
+                return done;
+            }
+            WriteOutcome configured = apply(cluster, patch);
+            return configured instanceof WriteOutcome.Committed second
+                    ? new WriteOutcome.Committed(
+                                    done.revision(),
+                                    done.changed() || second.changed(),
+                                    done.entries(),
+                                    List.of(),
+                                    done.heads(),
+                                    done.warnings())
+                            .with(second.warnings())
+                    : configured;
+        });
+    }
+
+    /** Rejects bad settings, and a replica named as the master, before anything is registered. */
+    private void checkNew(String alias, HostPort master, SettingsPatch patch) {
+        ClusterSettings settings = Objects.requireNonNull(patch.applyTo(null, master));
+        if (!patch.isForced()
+                && probe(alias, settings.kind(), List.of(master)).stream()
+                        .anyMatch(result -> result.isReachable() && !result.writable())) {
+            throw new HttpProblem(
+                    ProblemKind.CONFLICT,
+                    master
+                            + " is read-only; name the writable server as the master, or add --force for a standby cluster");
+        }
+    }
+
+    private CompletableFuture<ApiResponse> configure(ApiRequest request) {
+        ObjectNode body = Json.body(request.body(), SettingsPatch.FIELDS);
+        SettingsPatch patch =
+                new SettingsPatch(body, Fields.addresses(body, "addServers").orElse(List.of()));
+        node.catchUp();
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        return write(request, cluster.alias(), () -> apply(cluster, patch));
+    }
+
+    /** Commits the new settings as one command. Checks the servers only if the change concerns them, so a repetition needs none to be up. */
+    private WriteOutcome apply(RegisteredCluster cluster, SettingsPatch patch) {
+        ClusterSettings current = cluster.settings().orElse(null);
+        ClusterSettings next = patch.applyTo(current, cluster.master().address());
+        if (next == null) {
+            return service.configure(cluster, null);
+        }
+        boolean hasSameServers = current != null
+                && current.kind() == next.kind()
+                && current.servers().equals(next.servers());
+        boolean isVerified = hasSameServers && cluster.policy().equals(next.policy());
+        ClusterSettings verified = next.policy().isAutomatic() && !isVerified
+                ? next.withPolicy(verifyAutoFailover(cluster, next, patch.isForced()))
+                : next;
+        List<String> warnings = hasSameServers ? List.of() : loginWarnings(cluster.alias(), next);
+        WriteOutcome outcome = service.configure(cluster, verified);
+        return outcome instanceof WriteOutcome.Committed done ? done.with(warnings) : outcome;
+    }
+
+    /** Returns the policy with the semi-sync settings that the servers have now. */
+    private FailoverPolicy verifyAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
+        if (next.kind() != Monitoring.Kind.MYSQL) {
+            throw new HttpProblem(ProblemKind.CONFLICT, "automatic failover supports only MySQL and MariaDB");
+        }
+        List<String> problems = new ArrayList<>();
+        try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
+            FailoverPolicy policy = reparents
+                    .planner(cluster.alias())
+                    .failoverPolicy(
+                            cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of())),
+                            next.policy().noPromote(),
+                            next.policy().maxDataLossMillis(),
+                            isForced,
+                            problems);
+            if (problems.isEmpty()) {
+                return policy;
+            }
+        }
+        throw new HttpProblem(
+                ProblemKind.CONFLICT,
+                "automatic failover of " + cluster.alias() + " would not work with these settings",
+                problems);
+    }
+
+    /** Warns if this node has no login, or if its account accepts the password from any host. */
+    private List<String> loginWarnings(String alias, ClusterSettings settings) {
+        if (!topology.prober().kinds().contains(settings.kind())) {
+            return List.of("node " + node.id() + " cannot monitor these servers: set topology."
+                    + settings.kind().name().toLowerCase(Locale.ROOT)
+                    + " in its configuration (docs/how-to/monitoring.md)");
+        }
+        return probe(alias, settings.kind(), settings.servers()).stream()
+                .map(ProbeResult::account)
+                .filter(account -> account.endsWith("@%"))
+                .distinct()
+                .map(
+                        account -> "the account " + account
+                                + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/access.md)")
+                .toList();
+    }
+
+    /** Probes servers that an administrator has just named; empty if this node has no login. */
+    private Collection<ProbeResult> probe(String alias, Monitoring.Kind kind, List<HostPort> servers) {
+        if (!topology.prober().kinds().contains(kind)) {
+            return List.of();
+        }
+        try (NamedServers.Request unused = topology.named().name(alias, kind, servers)) {
+            return topology.prober()
+                    .find(kind, List.of(), servers, List.of())
+                    .join()
+                    .servers()
+                    .values();
+        }
+    }
+
+    private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
+        ObjectNode body = request.body().isEmpty() ? Json.object() : Json.body(request.body(), List.of("server"));
+        HostPort server = Fields.optionalAddress(body, "server").orElse(null);
+        if (server != null) {
+            requireAdmin(request, "accepting the data of a server");
+        }
+        String alias = request.path("alias");
+        ClustersApi.requireMonitored(node, alias, server);
+        return write(request, alias, () -> service.acknowledge(alias, server));
+    }
+
+    private CompletableFuture<ApiResponse> write(ApiRequest request, String alias, Supplier<WriteOutcome> write) {
+        return writes.write(request, write).thenApply(response -> json.withCluster(response, alias));
+    }
+
+    /** Only an administrator decides where the nodes log in, and which server they trust. */
+    private static void requireAdmin(ApiRequest request, String action) {
+        if (!request.caller().role().includes(Role.ADMIN)) {
+            throw new HttpProblem(
+                    ProblemKind.NOT_ALLOWED,
+                    request.caller().name() + " has the role "
+                            + request.caller().role().word() + "; " + action + " needs admin");
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Requests and output of the commands that set up, pause and show a cluster. */
+class ClusterCommandsTest {
+
+    private static final String MONITORING =
+            """
+            'monitoring':{'kind':'mysql','servers':['db1:1','db2:1'],'dataCentres':{'db1:1':'dc1'},'autoFailover':true,
+             'suspended':false,'maxDataLoss':null,'noPromote':[],'prefer':[],'sameDcOnly':false,'cooldownUntil':null,
+             'pausedUntil':null,'maintenance':[]}""";
+    private static final String WRITTEN =
+            json("{'revision':7,'changed':true,'cluster':{'alias':'a','master':'db1:1'," + MONITORING + "}}");
+    private static final String[] STATE = {
+        "committed",
+        "master of a: db1:1",
+        "monitoring: db1:1@dc1, db2:1 (mysql)",
+        "automatic failover: on",
+        "maximum data loss: none"
+    };
+    private static final String NOT_FOUND = json("{'status':404,'detail':'not found'}");
+
+    private FakeServer server;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = new FakeServer();
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    private static String json(String text) {
+        return text.replace('\'', '"');
+    }
+
+    private Run run(String line) {
+        return Run.at(server, line.split(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiterString = "=>",
+            quoteCharacter = '`',
+            textBlock =
+                    """
+            cluster add a db1:1 => PUT /v1/clusters/a {'master':'db1:1'}
+            cluster add a db1:1@dc1 --server db2:1 --server [::1]:1@dc2 --force \
+              => PUT /v1/clusters/a {'master':'db1:1','servers':['db2:1','[::1]:1'],'dataCentres':{'db1:1':'dc1','[::1]:1':'dc2'},'force':true}
+            cluster configure a --auto-failover => PATCH /v1/clusters/a {'autoFailover':true}
+            cluster configure a --no-auto-failover --no-same-dc-only => PATCH /v1/clusters/a {'autoFailover':false,'sameDcOnly':false}
+            cluster configure a --max-data-loss 5s --same-dc-only => PATCH /v1/clusters/a {'maxDataLoss':'5s','sameDcOnly':true}
+            cluster configure a --prefer b:1 --prefer a:1 --no-promote c:1 => PATCH /v1/clusters/a {'noPromote':['c:1'],'prefer':['b:1','a:1']}
+            cluster configure a --max-data-loss none --no-promote none --prefer none \
+              => PATCH /v1/clusters/a {'maxDataLoss':'0s','noPromote':[],'prefer':[]}
+            cluster configure a --server b:1@none --remove-server c:1 \
+              => PATCH /v1/clusters/a {'addServers':['b:1'],'dataCentres':{'b:1':null},'removeServers':['c:1']}
+            cluster configure a --no-monitor => PATCH /v1/clusters/a {'monitor':false}
+            acknowledge a => POST /v1/clusters/a/acknowledge {}
+            acknowledge a --server b:1 => POST /v1/clusters/a/acknowledge {'server':'b:1'}
+            pause a --for 2h => PUT /v1/clusters/a/pause {'for':'2h'}
+            resume a => DELETE /v1/clusters/a/pause
+            """)
+    void when_a_command_writes_then_it_sends_only_the_given_options_and_prints_the_resulting_state(
+            String line, String request) {
+        server.respond(200, WRITTEN);
+        run(line).expectDone(STATE);
+        assertThat(server.requests).containsExactly(json(request));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster configure a",
+                "cluster configure a --force",
+                "cluster add a db1:1@dc1",
+                "resume a --server b:1",
+                "maintenance --for 1h"
+            })
+    void when_options_are_missing_or_contradictory_then_nothing_is_sent(String line) {
+        run(line).expectFailure(ExitCodes.USAGE);
+        assertThat(server.requests).isEmpty();
+    }
+
+    @Test
+    void when_a_server_is_in_maintenance_then_it_is_set_and_ended_in_its_cluster() {
+        server.respond(200, WRITTEN).respondAt("/v1/clusters", json("[{'alias':'a'}]"));
+        run("maintenance db2:1 --for 2h --reason patch").expectDone(STATE);
+        run("resume --server db2:1").expectDone(STATE);
+        assertThat(server.requests)
+                .containsExactly(
+                        "GET /v1/clusters?server=db2%3A1",
+                        json("PUT /v1/clusters/a/maintenance/db2%3A1 {'for':'2h','reason':'patch'}"),
+                        "GET /v1/clusters?server=db2%3A1",
+                        "DELETE /v1/clusters/a/maintenance/db2%3A1");
+    }
+
+    @Test
+    void when_all_clusters_are_paused_and_resumed_then_the_resulting_pause_is_printed() {
+        server.respond(200, json("{'revision':7,'changed':true,'pausedUntil':'T1'}"));
+        run("pause --for 2h").expectDone("automatic failover of all clusters: paused until T1");
+        server.respond(200, json("{'revision':8,'changed':true,'pausedUntil':null}"));
+        run("resume")
+                .expectDone(
+                        "automatic failover of all clusters: no group-wide pause; heliograph cluster list shows the clusters with a pause of their own");
+        assertThat(server.requests).containsExactly(json("PUT /v1/pause {'for':'2h'}"), "DELETE /v1/pause");
+    }
+
+    @Test
+    void when_clusters_are_listed_then_the_columns_do_not_depend_on_their_state() {
+        server.respond(200, json("[{'alias':'c','master':'db3:1','revision':3}]"));
+        run("cluster list")
+                .expectDone(
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE        CONDITION",
+                        "c      db3:1   3         off            unmonitored");
+        server.respond(
+                200,
+                json(
+                        """
+                [{'alias':'a','master':'db1:1','revision':1,'severity':'critical','condition':'dead-master','message':'no response',
+                  'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
+                 {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine',%s}]"""
+                                .formatted(MONITORING)));
+        run("cluster list")
+                .expectDone(
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE     CONDITION",
+                        "a      db1:1   1         cooldown       critical  dead-master: no response; keys are empty",
+                        "b      db2:1   2         on             ok");
+    }
+
+    @Test
+    void when_a_monitored_cluster_is_shown_then_it_has_settings_candidates_and_probes() {
+        server.respond(
+                200,
+                json(
+                        """
+                {'master':'db1:1','message':'healthy','candidate':'db2:1','candidateReason':'preferred','blocker':'db2:1 lags',
+                 'lastOperation':{'kind':'switchover','from':'db1:1','to':'db2:1','phase':'demoting'},
+                 'monitoring':{'kind':'mysql','servers':['db2:1','db3:1'],'autoFailover':true,'pausedUntil':'T1','cooldownUntil':'T2',
+                  'maxDataLoss':'5s','prefer':['db2:1'],'noPromote':['db3:1'],'sameDcOnly':true,
+                  'maintenance':[{'server':'db3:1','until':'T3','reason':'patch'}]},
+                 'servers':[
+                  {'server':'db2:1','eligible':true,'blocker':null,'probes':{'dc1':{'state':'reachable','source':'db1:1','receiving':true}}},
+                  {'server':'db3:1','eligible':false,'blocker':'is down','probes':{'dc1':{'state':'not_probed'}}}]}"""));
+        run("cluster show a")
+                .expectDone(
+                        "master db1:1: healthy",
+                        "monitoring: db2:1, db3:1 (mysql)",
+                        "automatic failover: on, paused until T1, in cooldown until T2",
+                        "maximum data loss: 5s",
+                        "preferred candidates: db2:1",
+                        "never promoted: db3:1",
+                        "same data centre only: on",
+                        "maintenance: db3:1 until T3 (patch)",
+                        "switchover running: db1:1 -> db2:1, demoting: db2:1 lags",
+                        "candidates: db2:1; first db2:1, preferred",
+                        "not a candidate: db3:1 is down",
+                        "SERVER  NODE  ROLE        SINCE  SOURCE            NOTE",
+                        "db2:1   dc1   read-only   0 s    db1:1, connected",
+                        "db3:1   dc1   not probed  0 s");
+    }
+
+    @Test
+    void when_an_unmonitored_cluster_is_shown_then_it_has_its_master() {
+        server.respond(404, NOT_FOUND).respondAt("/v1/clusters/a", json("{'master':'db1:1'}"));
+        run("cluster show a").expectDone("master db1:1", "monitoring: off", "automatic failover: off");
+        run("cluster show b").expectFailure(ExitCodes.REFUSED, "not found");
+    }
+
+    @Test
+    void when_the_server_names_request_fields_then_the_errors_are_a_list_that_names_the_options() {
+        server.respond(
+                409,
+                json(
+                        "{'detail':'nothing changed','problems':['the field maxDataLoss is short','the field addServers is long']}"));
+        assertThat(run("cluster configure a --max-data-loss 1s").err().lines())
+                .containsExactly(
+                        "heliograph: nothing changed:", "  - --max-data-loss is short", "  - --server is long");
+        server.respond(400, json("{'detail':'the field master has no port, and the field other is unknown'}"));
+        run("publish a db1").expectFailure(ExitCodes.REFUSED, "MASTER has no port, and the field other is unknown");
+    }
+
+    private Run discover(String answers, String options) {
+        server.respondAt(
+                "/v1/discover",
+                json(
+                        """
+                {'warnings':['db1:1 has 3 replicas, but only 2 were found'],'notProbed':['db8:1'],'servers':[
+                 {'server':'db1:1','state':'reachable','writable':true,'source':null,'note':''},
+                 {'server':'db2:1','state':'unreachable','writable':false,'source':null,'note':'no response in time'},
+                 {'server':'db9:1','state':'unreachable','writable':false,'source':null,'note':'unknown host db9'}]}"""));
+        return Run.typing(
+                answers, false, ("cluster add a db9:1 --discover" + options + " -e " + server.url()).split(" "));
+    }
+
+    @Test
+    void when_servers_are_discovered_then_the_operator_allows_each_login_and_sees_warnings_before_confirming() {
+        server.respond(200, json("{'master':'db1:1'," + MONITORING + "}"));
+        Run run = discover("y\n\n", "");
+        assertThat(run.out())
+                .containsSubsequence(
+                        "These servers may belong to a: db8:1. Log in to probe them? [y/N]",
+                        "db2:1 did not respond; it stays monitored",
+                        "db9:1 did not respond; check its name",
+                        "Monitor these 3 servers of a?");
+        assertThat(run.err()).contains("warning: db1:1 has 3 replicas, but only 2 were found", "nothing changed");
+        String search =
+                "POST /v1/discover {'alias':'a','kind':'mysql','servers':['db1:1','db9:1'],'monitored':['db1:1','db2:1']";
+        assertThat(server.requests)
+                .containsExactly("GET /v1/clusters/a", json(search + "}"), json(search + ",'allowed':['db8:1']}"));
+        assertThat(run.exitCode()).isEqualTo(ExitCodes.REFUSED);
+    }
+
+    @Test
+    void when_discovery_has_yes_then_only_named_servers_are_probed_and_not_even_the_registered_master() {
+        server.respond(200, json("{'master':'db7:1'}"));
+        Run run = discover("y\ny\n", " --yes");
+        assertThat(run.err()).contains("db7:1 was not probed", "db8:1 was not probed");
+        assertThat(server.requests)
+                .containsExactly(
+                        "GET /v1/clusters/a",
+                        json("POST /v1/discover {'alias':'a','servers':['db9:1']}"),
+                        json("PUT /v1/clusters/a {'master':'db9:1','servers':['db1:1','db2:1','db9:1']}"));
+    }
+
+    @Test
+    void when_the_cluster_is_new_then_discovery_starts_at_the_named_master() {
+        server.respond(404, NOT_FOUND);
+        assertThat(discover("n\nn\n", "").err()).contains("db8:1 was not probed", "nothing changed");
+        assertThat(server.requests)
+                .containsExactly("GET /v1/clusters/a", json("POST /v1/discover {'alias':'a','servers':['db9:1']}"));
+    }
+
+    @Test
+    void when_automatic_failover_is_suspended_then_the_list_does_not_call_it_off() {
+        assertThat(ClusterText.autoFailover(
+                        ApiClient.object().put("autoFailover", false).put("suspended", true)))
+                .isEqualTo("suspended");
+    }
+}

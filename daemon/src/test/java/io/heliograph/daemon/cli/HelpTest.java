@@ -1,0 +1,100 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.cli.terminal.CliEnvironment;
+import io.heliograph.daemon.cli.terminal.Console;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+/** Help pages, their examples, and suggestions after a usage error. */
+class HelpTest {
+
+    private static CommandLine root() {
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        return Main.commandLine(
+                new Console(nowhere, nowhere, new CliEnvironment(Map.of(), false, false, false)),
+                CommandRegistry.NAMES);
+    }
+
+    private static Stream<CommandLine> tree(CommandLine command) {
+        return Stream.concat(
+                Stream.of(command), command.getSubcommands().values().stream().flatMap(HelpTest::tree));
+    }
+
+    private static String[] arguments(String line) {
+        return Stream.of(line.split(" ")).skip(1).toArray(String[]::new);
+    }
+
+    @Test
+    void when_a_command_is_registered_then_its_help_has_examples_of_it_that_parse() {
+        assertThat(tree(root())).hasSizeGreaterThan(40).allSatisfy(command -> {
+            String name = command.getCommandSpec().qualifiedName();
+            String[] examples = command.getCommandSpec().usageMessage().footer();
+
+            assertThat(examples).as(name).isNotEmpty().allSatisfy(example -> {
+                assertThat(example).startsWith(name);
+                assertThat(root().parseArgs(arguments(example)).errors()).isEmpty();
+            });
+            assertThat(Run.of(arguments(name + " --help")).out()).contains(examples);
+        });
+    }
+
+    @Test
+    void when_help_is_requested_then_all_commands_come_before_the_options() {
+        String help = Run.of("--help").out();
+        assertThat(help)
+                .containsSubsequence(
+                        "Master discovery and failover",
+                        "Publish masters:",
+                        "Examples:",
+                        "--endpoint",
+                        "orchestrator-client");
+        assertThat(help.substring(0, help.indexOf("Examples:")))
+                .contains(CommandRegistry.NAMES.stream()
+                        .map(name -> "\n  " + name + " ")
+                        .toList());
+    }
+
+    @Test
+    void when_help_for_a_command_is_requested_then_its_own_options_come_before_the_connection_options() {
+        assertThat(Run.of("maintenance", "--help").out())
+                .startsWith("Usage: heliograph maintenance SERVER --for TIME [OPTION...]\n")
+                .containsSubsequence("HOST:PORT", "--reason", "--wait", "Examples:", "--endpoint")
+                .doesNotContain("ALIAS");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            swichover orders                         | did you mean 'heliograph switchover'?
+            swichover status                         | did you mean 'heliograph switchover'?
+            cluster lsit                             | did you mean 'heliograph cluster list'?
+            cluster failover orders                  | did you mean 'heliograph failover'?
+            configure orders                         | did you mean 'heliograph cluster configure'?
+            failover orders --canidate db2:1         | did you mean '--candidate'?
+            cluster configure a --no-autofailover    | did you mean '--no-auto-failover'?
+            switchover orders db2:1                  | did you mean '--candidate db2:1'?
+                    pause --fro 2h                           | did you mean '--for'?
+            failovers                                | use 'heliograph history'
+            cluster set orders db1:1                 | 'heliograph publish'
+            cluster switch orders --any              | use 'heliograph switchover'
+            cluster watch orders db1:1 --failover    | 'heliograph cluster configure'
+            cluster configure orders --may-lose=5s   | use --max-data-loss
+            switchover orders --to db2:1             | use --candidate
+            pause --end                              | use 'heliograph resume'
+            init --cluster production dc1=10.0.1.5   | use --group
+            """)
+    void when_a_word_is_mistyped_or_retired_then_the_error_suggests_the_right_one(String line, String suggestion) {
+        Run.of(line.split(" ")).expectFailure(ExitCodes.USAGE, suggestion);
+    }
+}

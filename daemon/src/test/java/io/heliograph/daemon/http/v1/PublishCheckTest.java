@@ -1,0 +1,135 @@
+package io.heliograph.daemon.http.v1;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.daemon.http.Trio;
+import io.heliograph.daemon.reparent.FakeDatabase;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The probe before {@code publish}. */
+class PublishCheckTest {
+
+    private FakeDatabase master;
+    private FakeDatabase replica;
+    private Trio trio;
+
+    @BeforeEach
+    void start() throws IOException {
+        master = new FakeDatabase(1, true);
+        replica = new FakeDatabase(2, true);
+        replica.follow(master);
+    }
+
+    private void monitor(Set<String> nodesWithLogin, HostPort other) throws IOException {
+        trio = new Trio(nodesWithLogin);
+        trio.dc1.masters.add("orders", master.address(), true);
+        trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), other));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        trio.close();
+        master.close();
+        replica.close();
+    }
+
+    private Reply publish(String cluster, HostPort server, String moreFields) {
+        return trio.dc1.client.call(
+                "PUT", "/v1/clusters/" + cluster + "/master", "{\"master\":\"" + server + "\"" + moreFields + "}");
+    }
+
+    private HostPort published() {
+        return trio.dc1
+                .state
+                .machine()
+                .state()
+                .clusters()
+                .get("orders")
+                .orElseThrow()
+                .master()
+                .address();
+    }
+
+    @Test
+    void when_another_node_finds_the_server_read_only_then_only_force_publishes_it() throws IOException {
+        monitor(Set.of("dc3"), replica.address());
+        assertThat(List.of(
+                        publish("orders", replica.address(), ""),
+                        publish("orders", replica.address(), ",\"generation\":7"),
+                        publish(master.address().toString(), replica.address(), "")))
+                .allSatisfy(
+                        reply -> assertThat(reply.detail()).contains("is read-only", "heliograph switchover orders"));
+        assertThat(published()).isEqualTo(master.address());
+
+        assertThat(publish("orders", replica.address(), ",\"force\":true").status())
+                .isEqualTo(200);
+        assertThat(published()).isEqualTo(replica.address());
+        assertThat(publish("orders", master.address(), "").status())
+                .as("a writable server")
+                .isEqualTo(200);
+    }
+
+    @Test
+    void when_a_majority_cannot_reach_the_server_then_it_is_refused_even_if_it_is_the_master() throws IOException {
+        monitor(Set.of("dc2", "dc3"), replica.address());
+        replica.close();
+        master.close();
+        for (FakeDatabase server : List.of(replica, master)) {
+            Reply reply = publish("orders", server.address(), "");
+            assertThat(reply.status()).isEqualTo(409);
+            assertThat(reply.detail()).contains("is unreachable from dc2, dc3");
+        }
+    }
+
+    @Test
+    void when_the_server_accepts_connections_but_hangs_then_it_is_refused() throws IOException {
+        try (ServerSocket frozen = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            HostPort address = new HostPort("127.0.0.1", frozen.getLocalPort());
+            monitor(Set.of("dc1", "dc2", "dc3"), address);
+            assertThat(publish("orders", address, "").detail()).contains("is unreachable");
+        }
+    }
+
+    @Test
+    void when_only_a_minority_monitors_the_server_then_its_failure_to_reach_it_does_not_count() throws IOException {
+        monitor(Set.of("dc1"), replica.address());
+        replica.close();
+        assertThat(publish("orders", replica.address(), "").status()).isEqualTo(200);
+    }
+
+    @Test
+    void when_the_server_is_not_monitored_then_it_is_published_without_a_probe_and_with_a_warning() throws IOException {
+        monitor(Set.of("dc1", "dc2", "dc3"), new HostPort("127.0.0.1", 1));
+        assertThat(publish("orders", replica.address(), "")
+                        .json()
+                        .at("/warnings/0")
+                        .asText())
+                .contains("without a probe");
+        assertThat(publish("orders", replica.address(), "").status()).isEqualTo(200);
+    }
+
+    @Test
+    void when_a_new_cluster_names_a_replica_as_its_master_then_only_force_registers_it() throws IOException {
+        trio = new Trio(Set.of("dc1"));
+        TestNode node = trio.dc1;
+        String body = "{\"master\":\"" + replica.address() + "\",\"servers\":[\"" + master.address() + "\"]";
+        assertThat(node.client.call("PUT", "/v1/clusters/orders", body + "}").detail())
+                .contains("is read-only");
+        assertThat(node.client.get("/v1/clusters").json()).isEmpty();
+        assertThat(node.client
+                        .call("PUT", "/v1/clusters/orders", body + ",\"force\":true}")
+                        .status())
+                .isEqualTo(200);
+    }
+}

@@ -1,0 +1,155 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.JsonResponse;
+import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.testing.Patience;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three MariaDB servers, and three nodes that monitor them and may reparent them. Servers are numbered from 1, the initial master. */
+abstract class ReparentFixture {
+
+    static final Duration SOON = Patience.seconds(30);
+
+    @RegisterExtension
+    static final SharedGroup NODES = new SharedGroup(() -> HeliographGroup.builder()
+            .snapshotAfterFailover(Duration.ofMillis(500))
+            .topology(Map.of(
+                    "interval",
+                    "1s",
+                    "mysql",
+                    MariaDbReplicas.login(MariaDbReplicas.MONITOR),
+                    "clusters",
+                    Map.of("orders", Map.of("admin", MariaDbReplicas.login(MariaDbReplicas.ADMIN))),
+                    "replication",
+                    MariaDbReplicas.replicationLogin())));
+
+    @TempDir
+    Path directory;
+
+    MariaDbReplicas databases;
+    HeliographGroup group;
+
+    @BeforeEach
+    void start() throws Exception {
+        databases = MariaDbReplicas.start(3);
+        for (int i = 1; i <= 3; i++) {
+            databases.createAdmin(i);
+        }
+        databases.createApplication();
+        group = NODES.get();
+        group.awaitLeader()
+                .put("/v1/clusters/orders", Map.of("master", address(1), "servers", addresses()))
+                .orThrow();
+    }
+
+    @AfterEach
+    void stop() {
+        databases.close();
+    }
+
+    String address(int number) {
+        return databases.server(number).address();
+    }
+
+    List<String> addresses() {
+        return IntStream.rangeClosed(1, 3).mapToObj(this::address).toList();
+    }
+
+    Connection connect(int number) throws SQLException {
+        return DriverManager.getConnection(
+                databases.server(number).jdbcUrl(),
+                databases.server(number).user(),
+                databases.server(number).password());
+    }
+
+    String query(int number, String sql) throws SQLException {
+        try (Connection connection = connect(number);
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(sql)) {
+            return result.next() ? result.getString(1) : "";
+        }
+    }
+
+    WritingApplication application() throws SQLException {
+        return WritingApplication.start(IntStream.rangeClosed(1, 3)
+                .mapToObj(number -> databases.server(number).jdbcUrl())
+                .toList());
+    }
+
+    JsonNode topology() {
+        return topology(group.awaitLeader());
+    }
+
+    static JsonNode topology(HeliographNode node) {
+        return node.get("/v1/clusters/orders/topology").body();
+    }
+
+    int master() {
+        return addresses().indexOf(topology().path("master").asText()) + 1;
+    }
+
+    JsonResponse switchover(Map<String, Object> body) {
+        return group.awaitLeader().post("/v1/clusters/orders/switchover", body);
+    }
+
+    JsonResponse failover(Map<String, Object> body) {
+        return group.awaitLeader().post("/v1/clusters/orders/failover", body);
+    }
+
+    /** The blockers of a switchover to this server, as JSON text, from a dry run. */
+    String switchoverBlockers(int candidate) {
+        return switchover(Map.of("candidate", address(candidate), "dryRun", true))
+                .orThrow()
+                .path("blockers")
+                .toString();
+    }
+
+    /** The blockers of a failover, as JSON text, from a dry run. */
+    String failoverBlockers() {
+        return failover(Map.of("dryRun", true)).orThrow().path("blockers").toString();
+    }
+
+    void awaitReparentDone(HeliographNode node) {
+        await("the reparent to complete").atMost(SOON).untilAsserted(() -> assertThat(
+                        topology(node).path("lastOperation").path("phase").asText("done"))
+                .as(() -> topology(node) + node.lastLines())
+                .isEqualTo("done"));
+    }
+
+    void replicateSemiSynchronously() throws SQLException {
+        databases.run(
+                1,
+                "set global rpl_semi_sync_master_timeout = 86400000",
+                "set global rpl_semi_sync_master_wait_point = 'AFTER_SYNC'",
+                "set global rpl_semi_sync_master_enabled = 1");
+        for (int i = 2; i <= 3; i++) {
+            databases.run(
+                    i,
+                    "set global slave_net_timeout = 4",
+                    "set global rpl_semi_sync_slave_enabled = 1",
+                    "stop slave",
+                    "change master to master_heartbeat_period = 2",
+                    "start slave");
+        }
+    }
+}

@@ -1,0 +1,358 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.JsonResponse;
+import io.heliograph.it.servers.Documentation;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application writes. */
+class ReparentIT extends ReparentFixture {
+
+    private CliResult cli(String... arguments) {
+        return Distribution.cli(
+                List.of(arguments),
+                Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
+    }
+
+    @Tag("quick")
+    @Test
+    void when_a_switchover_runs_then_no_write_is_lost_and_all_replicas_are_repointed() throws Exception {
+        try (WritingApplication application = application()) {
+            for (int to : new int[] {2, 3, 1}) {
+                application.awaitWrites(20);
+                CliResult check = cli("switchover", "orders", "--candidate", address(to), "--dry-run");
+                assertThat(check.exitCode()).as(check.toString()).isZero();
+                // another name of the same server
+                CliResult result =
+                        cli("switchover", "orders", "--candidate", address(to).replace("127.0.0.1", "localhost"));
+                assertThat(result.exitCode())
+                        .as(() -> result + group.awaitLeader().lastLines())
+                        .isZero();
+                awaitReparentDone(group.awaitLeader());
+                assertThat(master()).isEqualTo(to);
+                MasterChanges.assertRecorded(group, "switchover", address(to));
+                assertThat(topology().path("lastOperation").path("errantServers"))
+                        .isEmpty();
+                application.awaitWrites(20);
+            }
+            JsonResponse takeover = group.awaitLeader()
+                    .get("/api/graceful-master-takeover-auto/orders/"
+                            + address(2).replace(':', '/'));
+            assertThat(takeover.body().path("Code").asText())
+                    .as(takeover.toString())
+                    .isEqualTo("OK");
+            awaitReparentDone(group.awaitLeader());
+            application.awaitWrites(20);
+            System.out.printf("MariaDB: no writes for %s ms during switchovers%n", application.pauses());
+            application.stop();
+            for (int i = 1; i <= 3; i++) {
+                int server = i;
+                await("all rows on " + i).atMost(SOON).untilAsserted(() -> assertThat(application.missingOn(server - 1))
+                        .isEmpty());
+            }
+        }
+    }
+
+    /** MariaDB lets some users write to a read-only server. */
+    @Test
+    void when_an_application_writes_to_a_read_only_server_then_the_master_stays() throws Exception {
+        databases.run(1, "grant all on *.* to " + MariaDbReplicas.APPLICATION + "@'%'");
+        try (WritingApplication application = application()) {
+            application.awaitWrites(20);
+            startHeartbeat();
+
+            CliResult result = cli("switchover", "orders", "--candidate", address(2));
+
+            assertThat(result.exitCode()).as(result.toString()).isEqualTo(1);
+            assertThat(result.stderr()).contains("READ_ONLY ADMIN");
+            awaitReparentDone(group.awaitLeader());
+            assertThat(topology().path("master").asText()).isEqualTo(address(1));
+            application.awaitWrites(20);
+        }
+    }
+
+    /** Writes in a server-side loop until the master stops: a pause of this JVM could outlast the quiet period of a demotion. */
+    private void startHeartbeat() throws SQLException {
+        databases.run(1, "create table beats (i serial)");
+        new Thread(() -> {
+                    try {
+                        databases.run(
+                                1, "begin not atomic loop insert into beats values (); do sleep(0.005); end loop; end");
+                    } catch (SQLException e) {
+                        // the server has stopped
+                    }
+                })
+                .start();
+        await().atMost(SOON).until(() -> Integer.parseInt(query(1, "select count(*) from beats")) > 1);
+    }
+
+    @Test
+    void when_a_manual_failover_runs_then_no_acknowledged_write_is_lost_and_the_old_master_rejoins() throws Exception {
+        databases.run(
+                1, "set global rpl_semi_sync_master_timeout = 60000", "set global rpl_semi_sync_master_enabled = 1");
+        for (int i = 2; i <= 3; i++) {
+            databases.run(i, "set global rpl_semi_sync_slave_enabled = 1", "stop slave", "start slave");
+        }
+        try (WritingApplication application = application()) {
+            application.awaitWrites(200);
+            assertThat(cli("failover", "orders", "--yes").stderr())
+                    .contains("is reachable; run heliograph switchover orders");
+
+            databases.server(1).stop();
+            assertThat(cli("switchover", "orders").stderr()).contains("heliograph failover orders");
+            CliResult result = cli("failover", "orders", "--yes");
+
+            assertThat(result.exitCode())
+                    .as(() -> result + group.awaitLeader().lastLines())
+                    .isZero();
+            application.awaitWrites(20);
+            application.stop();
+            System.out.printf("MariaDB: no writes for %s ms around a dead master%n", application.pauses());
+            String master = topology().path("master").asText();
+            int next = master.equals(address(2)) ? 2 : 3;
+            assertThat(application.missingOn(next - 1)).isEmpty();
+            databases.server(1).restart(); // writable
+            awaitReparentDone(group.awaitLeader());
+            // an unacknowledged write is an errant transaction, which prevents the rejoin
+            if (topology().path("lastOperation").path("errantServers").isEmpty()) {
+                await("the former master").atMost(SOON).untilAsserted(() -> assertThat(application.rowsOf(0))
+                        .isEqualTo(application.rowsOf(next - 1)));
+            }
+        }
+    }
+
+    @Tag("quick")
+    @Test
+    void when_failover_is_automatic_then_a_replica_is_promoted_without_a_lost_write() throws Exception {
+        Map<String, Object> automatic = Map.of("autoFailover", true, "noPromote", List.of(address(3)));
+        assertThat(group.awaitLeader()
+                        .patch("/v1/clusters/orders", automatic)
+                        .body()
+                        .path("problems")
+                        .toString())
+                .contains("semi-synchronous replication is off");
+        replicateSemiSynchronously();
+        awaitReplicaUptime();
+        await("semi-synchronous replicas").atMost(SOON).untilAsserted(() -> {
+            JsonResponse accepted = group.awaitLeader().patch("/v1/clusters/orders", automatic);
+            assertThat(accepted.status()).as(accepted.toString()).isEqualTo(200);
+        });
+        assertThat(switchoverBlockers(3)).contains(address(3) + " is excluded from promotion");
+        try (WritingApplication application = application()) {
+            application.awaitWrites(200);
+            await("automatic failover").atMost(SOON).until(this::isAutoFailoverActive);
+
+            databases.server(1).stop();
+
+            await("the new master").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
+                            topology().path("master").asText())
+                    .as(() -> group.awaitLeader().lastLines())
+                    .isEqualTo(address(2)));
+            application.awaitWrites(50);
+            application.stop();
+            System.out.printf("MariaDB: no writes for %s ms around an automatic failover%n", application.pauses());
+            assertThat(application.missingOn(1)).isEmpty();
+        }
+    }
+
+    /** The nodes trust a replica only if it started before they last probed the master, allowing five seconds of clock skew. */
+    private void awaitReplicaUptime() {
+        String uptime = "select variable_value from information_schema.global_status where variable_name = 'UPTIME'";
+        await("the uptime of the replicas").atMost(SOON).until(() -> Integer.parseInt(query(3, uptime)) > 8);
+    }
+
+    /** Configuration management runs the set-up commands repeatedly, whichever server is the master by then. */
+    @Test
+    void when_the_set_up_of_the_readme_runs_again_after_a_failover_then_nothing_changes() throws Exception {
+        group.awaitLeader().delete("/v1/clusters/orders?deleteKeys=true").orThrow();
+        replicateSemiSynchronously();
+        awaitReplicaUptime();
+        List<String> setUp = setUpOfReadme();
+        setUp.forEach(this::runInShell);
+        assertThat(isAutoFailoverActive()).isTrue();
+        awaitHealthy();
+
+        databases.server(1).stop();
+        await("the failover").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(master())
+                .as(() -> topology() + group.awaitLeader().lastLines())
+                .isNotEqualTo(1));
+        MasterChanges.assertRecorded(group, "failover", address(master()));
+        Map<String, Object> afterFailover = publishedState();
+        assertThat(topology().at("/monitoring/cooldownUntil").isTextual())
+                .as("cooldown")
+                .isTrue();
+
+        setUp.forEach(this::runInShell);
+        assertThat(publishedState()).as("while the old master is dead").isEqualTo(afterFailover);
+
+        databases.server(1).startWithoutWaiting(); // restart() would write an errant transaction
+        awaitReparentDone(group.awaitLeader());
+        String replicating =
+                "select variable_value from information_schema.global_status where variable_name = 'SLAVE_RUNNING'";
+        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(1, replicating)
+                .equals("ON"));
+        setUp.forEach(this::runInShell);
+        assertThat(publishedState()).as("after the old master has rejoined").isEqualTo(afterFailover);
+
+        runInShell("heliograph acknowledge orders");
+        assertThat(topology().at("/monitoring/cooldownUntil").isNull())
+                .as("no cooldown")
+                .isTrue();
+    }
+
+    /** The lines of the README's first code block with {@code --auto-failover}, with the addresses of this test's servers. */
+    private List<String> setUpOfReadme() {
+        String[] parts = Documentation.read("README.md").split("(?m)^```.*\\n");
+        String block = IntStream.range(0, parts.length)
+                .filter(i -> i % 2 == 1 && parts[i].contains("--auto-failover"))
+                .mapToObj(i -> parts[i])
+                .findFirst()
+                .orElseThrow();
+        for (int i = 1; i <= 3; i++) {
+            assertThat(block).contains("db" + i + ":3306");
+            block = block.replace("db" + i + ":3306", address(i));
+        }
+        return block.lines().filter(line -> !line.isBlank()).toList();
+    }
+
+    /** Master, revision, settings, cooldown and history of the cluster, and its keys in each node's store. */
+    private Map<String, Object> publishedState() {
+        group.awaitSameState();
+        HeliographNode leader = group.awaitLeader();
+        JsonNode cluster = leader.get("/v1/clusters/orders").orThrow();
+        Map<String, Object> state = new TreeMap<>();
+        for (String field : List.of("master", "revision", "monitoring")) {
+            state.put(field, cluster.required(field));
+        }
+        state.put("history", leader.get("/v1/history").orThrow().findValuesAsText("revision"));
+        for (HeliographNode node : group.nodes()) {
+            List<String> values = await("the keys on " + node)
+                    .atMost(SOON)
+                    .until(
+                            () -> node.get("/v1/kv?store=internal&prefix=mysql/master/orders")
+                                    .orThrow()
+                                    .findValuesAsText("value"),
+                            stored -> stored.contains(cluster.path("master").asText()));
+            state.put(node.id(), values);
+        }
+        return state;
+    }
+
+    /** What the web page, {@code heliograph status} and alerts tell an operator to run. */
+    @Test
+    void when_an_operator_runs_each_printed_command_then_the_condition_ends() throws Exception {
+        awaitHealthy();
+
+        databases.run(1, "set global read_only = 1");
+        runSuggestedCommand("master-read-only", "set global read_only = 0");
+        awaitHealthy();
+
+        databases.run(2, "set global read_only = 0");
+        runSuggestedCommand("writable-replica", "set global read_only = 1");
+        awaitHealthy();
+
+        databases.server(1).stop();
+        databases.promote(2);
+        runSuggestedCommand("unconfirmed-promotion", "heliograph publish orders " + address(2));
+        assertThat(master()).isEqualTo(2);
+        MasterChanges.assertRecorded(group, "published", address(2));
+        databases.repoint(3, 2);
+
+        databases.server(1).restart();
+        runSuggestedCommand("split-brain", "set global read_only = 1");
+        runSuggestedCommand("replication-stopped", "heliograph cluster show orders");
+
+        databases.server(2).stop();
+        runSuggestedCommand("dead-master", "heliograph failover orders");
+        assertThat(master()).isEqualTo(3);
+        MasterChanges.assertRecorded(group, "failover", address(3));
+    }
+
+    /** An operator has disabled semi-synchronous replication for a moment. */
+    @Test
+    void when_automatic_failover_was_suspended_then_the_printed_command_allows_it_again() throws Exception {
+        replicateSemiSynchronously();
+        await("automatic failover")
+                .atMost(SOON)
+                .until(() -> group.awaitLeader()
+                                .patch("/v1/clusters/orders", Map.of("autoFailover", true))
+                                .status()
+                        == 200);
+        databases.run(1, "set global rpl_semi_sync_master_enabled = 0");
+        await("suspended")
+                .atMost(SOON)
+                .until(() -> topology().path("monitoring").path("suspended").asBoolean());
+        databases.run(1, "set global rpl_semi_sync_master_enabled = 1");
+        await("semi-sync replicas")
+                .atMost(SOON)
+                .untilAsserted(() -> runSuggestedCommand("failover-unavailable", "--auto-failover"));
+        assertThat(isAutoFailoverActive()).isTrue();
+        awaitHealthy();
+    }
+
+    private boolean isAutoFailoverActive() {
+        JsonNode monitoring = topology().path("monitoring");
+        return monitoring.path("autoFailover").asBoolean()
+                && !monitoring.path("suspended").asBoolean();
+    }
+
+    private JsonNode headline() {
+        return group.awaitLeader().get("/v1/status").body().path("headline");
+    }
+
+    private void awaitHealthy() {
+        await("no problem").atMost(SOON).untilAsserted(() -> assertThat(
+                        headline().path("severity").asText())
+                .as(() -> headline() + " " + topology())
+                .isEqualTo("ok"));
+    }
+
+    /** Waits for a condition, and runs the command that the status suggests for it. */
+    private void runSuggestedCommand(String condition, String expected) throws IOException {
+        await(condition).atMost(SOON).untilAsserted(() -> {
+            assertThat(topology().path("condition").asText())
+                    .as(() -> topology().toString())
+                    .isEqualTo(condition);
+            assertThat(headline().path("command").asText()).contains(expected);
+        });
+        Files.writeString(
+                directory.resolve(".my.cnf"),
+                "[client]%nuser=%s%npassword=%s%n"
+                        .formatted(
+                                databases.server(1).administrator(),
+                                databases.server(1).password()));
+        String command = headline().path("command").asText();
+        // without a terminal, a failover cannot prompt for confirmation
+        runInShell(command.startsWith("heliograph failover") ? command + " --yes" : command);
+    }
+
+    /** Runs a command line as an operator would type it, and requires exit code 0. */
+    private void runInShell(String command) {
+        CliResult result = Distribution.run(
+                List.of("sh", "-c", command),
+                Map.of(
+                        "HOME",
+                        directory.toString(),
+                        "PATH",
+                        Distribution.script().getParent() + ":" + System.getenv("PATH"),
+                        "HELIOGRAPH_ENDPOINTS",
+                        group.awaitLeader().httpUri().toString()));
+        assertThat(result.exitCode()).as(command + ": " + result).isZero();
+    }
+}

@@ -1,0 +1,78 @@
+package io.heliograph.command;
+
+import io.heliograph.net.HostPort;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The database servers of a monitored cluster.
+ *
+ * @param kind selects the protocol of the probes
+ * @param servers the master and its replicas; 2 to {@value #MAX_SERVERS}, sorted
+ * @param placement their data centres, and which ones to prefer
+ * @param eligible servers whose promotion by another tool is accepted, because they replicated from the master when it was last
+ *     healthy; sorted
+ * @param known identity and position of the master and the eligible servers; sorted
+ */
+public record Monitoring(
+        Kind kind, List<HostPort> servers, Placement placement, List<HostPort> eligible, List<KnownServer> known) {
+
+    /** Largest number of servers of one cluster. */
+    public static final int MAX_SERVERS = 50;
+
+    /** Type of database, with its number in the log. */
+    public enum Kind {
+        MYSQL(1),
+        POSTGRESQL(2);
+
+        private final int wireId;
+
+        Kind(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+    }
+
+    /**
+     * @throws IllegalArgumentException if there are too few or too many servers
+     */
+    public Monitoring {
+        servers = sorted(servers);
+        eligible = sorted(eligible);
+        known = known.stream()
+                .sorted(Comparator.comparing(each -> each.server().toString()))
+                .toList();
+        if (servers.size() < 2 || servers.size() > MAX_SERVERS) {
+            throw new IllegalArgumentException(
+                    "a monitored cluster has 2 to " + MAX_SERVERS + " different servers, not " + servers.size());
+        }
+    }
+
+    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible, List<KnownServer> known) {
+        this(kind, servers, Placement.NONE, eligible, known);
+    }
+
+    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible) {
+        this(kind, servers, eligible, List.of());
+    }
+
+    /** Sorts and removes duplicates, so that every node encodes the same bytes. */
+    static List<HostPort> sorted(List<HostPort> servers) {
+        return servers.stream()
+                .distinct()
+                .sorted(Comparator.comparing(HostPort::toString))
+                .toList();
+    }
+
+    public Monitoring withKnown(List<HostPort> nextEligible, List<KnownServer> nextKnown) {
+        return new Monitoring(kind, servers, placement, nextEligible, nextKnown);
+    }
+
+    /** Drops the eligible servers and all identities, which belong to the previous master. */
+    public Monitoring withoutEligible() {
+        return withKnown(List.of(), List.of());
+    }
+}

@@ -1,0 +1,52 @@
+package io.heliograph.fsm;
+
+import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
+import java.util.Locale;
+
+/**
+ * An entry of the history: one change of a cluster's master.
+ *
+ * @param from old master
+ * @param to new master
+ * @param reason given by the caller; may be empty
+ * @param revision revision of the new write set
+ * @param decidedAt time on the node that proposed the change, in milliseconds since 1970
+ * @param by the caller; empty if unknown
+ */
+public record MasterChange(
+        String alias,
+        Kind kind,
+        HostPort from,
+        HostPort to,
+        String reason,
+        Revision revision,
+        long decidedAt,
+        String by) {
+
+    /** How the master was changed, with its number in snapshots. */
+    public enum Kind {
+        /** An operator or a tool named the new master. */
+        PUBLISHED(1),
+        /** The nodes detected a promotion that Heliograph did not perform. */
+        DETECTED(2),
+        SWITCHOVER(3),
+        /** Manual or automatic. */
+        FAILOVER(4);
+
+        private final int wireId;
+
+        Kind(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+
+        /** Name in the API, in metrics and in notifications. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+}

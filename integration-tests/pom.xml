@@ -89,6 +89,24 @@
           <!-- there are no main classes here, and javac warns of their missing directory -->
           <testCompilerArgument>-Xlint:-path</testCompilerArgument>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- The contract test needs the simulation's model of a database server. -->
+              <compileSourceRoots combine.children="append">
+                <root>${project.basedir}/../daemon/src/test/java</root>
+              </compileSourceRoots>
+              <testIncludes>
+                <testInclude>io/heliograph/it/**/*.java</testInclude>
+                <testInclude>io/heliograph/testing/*.java</testInclude>
+                <testInclude>io/heliograph/daemon/ha/sim/SimExecution.java</testInclude>
+                <testInclude>io/heliograph/daemon/ha/sim/SimServer.java</testInclude>
+                <testInclude>io/heliograph/daemon/ha/sim/SimServers.java</testInclude>
+              </testIncludes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>

@@ -3,8 +3,8 @@
 #
 #   integration-tests/run-tests.sh [--all] [--no-install] [arguments for Maven]
 #
-#   --all         every test, with the linters and 10,000 seeds of each simulation. Without it: the unit tests not tagged
-#                 "long", 50 seeds, and the integration tests tagged "quick"
+#   --all         every test, with the linters and 10,000 seeds of each simulation (500 of the controller's). Without it:
+#                 the unit tests not tagged "long", 50 seeds, and the integration tests tagged "quick"
 #   --no-install  leave the servers as they are
 #
 # Needs a JDK 17 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Servers that are missing are installed first
@@ -156,7 +156,7 @@ all_tests() {
   lane integration_tests groups '!standalone & !alone' "$half"
   lane tests_without_groups
   priority="nice -n 19" lane unit_tests simulations simulation 1 -Dsimulation.histories=10000 -Dtests.compiler=4 \
-    -Dtests.timeout=60m
+    -Dsimulation.controller-histories=500 -Dtests.timeout=60m
   await_lanes
   lane integration_tests alone alone 1
   await_lanes

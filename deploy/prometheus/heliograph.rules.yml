@@ -78,9 +78,12 @@ groups:
           summary: "Applications cannot write safely to cluster {{ $labels.cluster }}: {{ $labels.condition }}"
           description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
       - alert: HeliographTopology
-        # while the group has no leader, keep firing for the last known condition
+        # HeliographFailoverNotReady reports a blocked failover. While the group has no leader, keep firing for the last known condition
         expr: |
-          max by (job, cluster, condition) (heliograph_topology_condition{severity="warning"}) == 1
+          max by (job, cluster, condition) (
+            heliograph_topology_condition{severity="warning"}
+            unless (heliograph_topology_condition{condition="failover-unavailable"} and on (job, instance, cluster) heliograph_failover_ready == 0)
+          ) == 1
           or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="warning"}[1h])) == 1
           unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
         for: 30s
@@ -88,6 +91,14 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.cluster }}: {{ $labels.condition }}"
           description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
+      - alert: HeliographFailoverNotReady
+        # the leader's assessment counts, because the leader starts a failover
+        expr: max by (job, cluster) (heliograph_failover_ready{auto="true"} and on (job, instance) heliograph_raft_is_leader == 1) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} would not fail over automatically"
+          description: "heliograph cluster show {{ $labels.cluster }} shows the blockers, and the command that resolves each."
       - alert: HeliographLeaderFlapping
         expr: increase(heliograph_leader_changes_total[15m]) > 5
         labels: { severity: warning }

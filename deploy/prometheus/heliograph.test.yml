@@ -112,6 +112,25 @@ tests:
           - { value: 1, labels: '{cluster="users"}' }
       - { expr: 'ALERTS{cluster!=""}', eval_time: 10m, exp_samples: [] }
 
+  - name: a blocked automatic failover is one alert after a minute, by the leader's assessment; a cluster without automatic failover never
+    interval: 15s
+    input_series:
+      - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
+      - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc2"}', values: '0x80' }
+      - { series: 'heliograph_failover_ready{job="heliograph",instance="dc1",cluster="orders",auto="true"}', values: '0x40 1x40' }
+      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="failover-unavailable",severity="warning"}', values: '1x40 stale' }
+      - { series: 'heliograph_failover_ready{job="heliograph",instance="dc2",cluster="orders",auto="true"}', values: '1x80' }
+      - { series: 'heliograph_failover_ready{job="heliograph",instance="dc1",cluster="users",auto="true"}', values: '1x80' }
+      - { series: 'heliograph_failover_ready{job="heliograph",instance="dc2",cluster="users",auto="true"}', values: '0x80' }
+      - { series: 'heliograph_failover_ready{job="heliograph",instance="dc1",cluster="carts",auto="false"}', values: '0x80' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 45s, exp_samples: [] }
+      - expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - { value: 1, labels: '{alertname="HeliographFailoverNotReady", cluster="orders"}' }
+      - { expr: 'ALERTS', eval_time: 11m, exp_samples: [] }
+
   - name: each warning of a node is one alert
     interval: 15s
     input_series:

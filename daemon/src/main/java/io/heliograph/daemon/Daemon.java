@@ -12,8 +12,11 @@ import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.config.ReloadingTokens;
+import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.HttpApi;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.AuditLog;
@@ -40,11 +43,7 @@ import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.daemon.notify.Notifier;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Receivers;
-import io.heliograph.daemon.reparent.ReparentExecutor;
 import io.heliograph.daemon.stores.StoreManager;
-import io.heliograph.daemon.topology.NamedServers;
-import io.heliograph.daemon.topology.Topology;
-import io.heliograph.db.DatabaseProbe;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateListener;
@@ -168,37 +167,27 @@ public final class Daemon implements AutoCloseable {
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
         Map<Monitoring.Kind, DatabaseProbe> probes = probes(databases, logins);
-        Topology topology = parts.add(Topology.create(
+        Topology topology = parts.add(new Topology(
                 log,
-                machine::state,
+                machine,
                 writes,
-                probes,
+                new Topology.Settings(
+                        probes,
+                        logins::replication,
+                        databases.interval(),
+                        databases.blankAfter(),
+                        configuration.hooks().preFailover()),
                 named,
-                databases.interval(),
-                databases.blankAfter(),
-                configuration.hooks().preFailover() != null));
-        ReparentExecutor reparenting = parts.add(new ReparentExecutor(
-                log,
-                machine::state,
-                writes,
-                topology,
-                probes.get(Monitoring.Kind.MYSQL),
-                logins::replication,
-                configuration.hooks().preFailover(),
-                cluster -> undelivered(delivery, cluster),
-                InstantSource.system()));
+                cluster -> undelivered(delivery, cluster)));
         registerMetrics(node, topology, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply);
         sighup.attach(() -> reloadOnSignal(reload));
-        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, reparenting, tokens);
+        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, tokens);
 
         delivery.setQuorumCheck(() -> log.status().lastContact(), () -> log.barrier(EPOCH_TIMEOUT));
         delivery.start();
-        machine.onChange(topology::wake);
-        machine.onChange(reparenting::wake);
         topology.start();
-        reparenting.start();
         startTasks(node, writes, parts);
         startNotifiers(node, writes, topology, status, metrics, parts);
         parts.add(new StartupCatchUp(log, delivery::open)).start();
@@ -266,7 +255,7 @@ public final class Daemon implements AutoCloseable {
         if (receivers.isEmpty()) {
             return;
         }
-        Problems problems = new Problems(node.log(), topology.monitor()::conditions, status::problemsOfNodes);
+        Problems problems = new Problems(node.log(), topology::conditions, status::problemsOfNodes);
         parts.add(PeriodicTask.start("problems", Problems.PAUSE, problems::refresh));
         Map<Notifier.Receiver, Long> accepted = new ConcurrentHashMap<>();
         receivers.stream()
@@ -364,7 +353,12 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {
-        metrics.watchTopology(topology.monitor()::conditions);
+        metrics.watchTopology(topology::statuses, alias -> node.machine()
+                .state()
+                .clusters()
+                .get(alias)
+                .filter(cluster -> cluster.policy().isEnabled())
+                .isPresent());
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchHistory(() -> node.machine().state().history().all());

@@ -5,11 +5,11 @@ import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.ClusterLogins;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.daemon.config.Configuration.UserLogin;
+import io.heliograph.daemon.db.client.DatabaseLogin;
+import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.node.StartupException;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.topology.NamedServers;
-import io.heliograph.db.DatabaseLogin;
-import io.heliograph.db.Logins;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.raft.net.ChangedFiles;
 import io.heliograph.raft.net.TlsContext;
@@ -151,9 +151,10 @@ final class DatabaseLogins {
     }
 
     /** The credentials that a cluster's replicas use at a new master; null if none are configured. */
-    ReparentExecutor.@Nullable Login replication(String alias) {
+    @Nullable
+    ReplicationLogin replication(String alias) {
         UserLogin own = user(alias, List.of(ClusterLogins::replication));
         UserLogin login = own == null ? settings.replication() : own;
-        return login == null ? null : new ReparentExecutor.Login(login.user(), password(login));
+        return login == null ? null : new ReplicationLogin(login.user(), password(login));
     }
 }

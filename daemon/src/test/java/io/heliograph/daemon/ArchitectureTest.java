@@ -1,9 +1,14 @@
 package io.heliograph.daemon;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +28,8 @@ import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -42,6 +49,7 @@ class ArchitectureTest {
 
     private static final String ROOT = "io.heliograph.";
     private static final String DAEMON = ROOT + "daemon";
+    private static final String HA = DAEMON + ".ha";
     private static final String[] CLIENT_LIBRARIES = {
         "com.orbitz..",
         "retrofit2..",
@@ -183,6 +191,51 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(
                         "java.time..", "java.nio.file..", "java.nio.channels..", "java.net..", "org.slf4j.."));
+        holdDeterministic(deterministic);
+    }
+
+    @Test
+    void when_the_controller_steps_then_without_clock_randomness_threads_and_files() {
+        GivenClassesConjunction core = in(HA + ".model", HA + ".rules", HA + ".control");
+        holdDeterministic(core);
+        hold(core.should()
+                .dependOnClassesThat(resideInAnyPackage(
+                                "java.util.concurrent..", "java.nio..", "java.net..", "io.netty..", "org.slf4j")
+                        .or(assignableTo(InstantSource.class))));
+        hold(core.should().callMethodWhere(target(name("now")).and(target(owner(resideInAPackage("java.time"))))));
+        hold(core.should().callMethodWhere(target(nameMatching("wait|parallel|parallelStream"))));
+    }
+
+    /** The table on the architecture page says what the packages use; this says what they may use. */
+    @Test
+    void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
+        List<String> layers = List.of(DAEMON + ".db", HA + ".model", HA + ".rules", HA + ".control");
+        for (int i = 0; i < layers.size(); i++) {
+            hold(in(layers.get(i))
+                    .should()
+                    .dependOnClassesThat(resideInAnyPackage(DAEMON + "..", ROOT + "raft..")
+                            .and(not(resideInAnyPackage(layers.subList(0, i + 1).toArray(String[]::new))))));
+        }
+        hold(in(DAEMON + ".db..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(HA + "..", ROOT + "fsm..", ROOT + "raft.."));
+    }
+
+    @Test
+    void when_masters_are_published_then_without_the_controller() {
+        hold(in(
+                        ROOT + "kv..",
+                        DAEMON + ".delivery..",
+                        DAEMON + ".stores..",
+                        DAEMON + ".layout..",
+                        DAEMON + ".masters..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(HA + "..", DAEMON + ".db.."));
+    }
+
+    private static void holdDeterministic(GivenClassesConjunction deterministic) {
         hold(deterministic
                 .should()
                 .dependOnClassesThat(equivalentTo(Random.class)

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 class MessagesTest {
 
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden", "messages.txt");
-    private static final Pattern LOG_CALL = Pattern.compile("LOG\\.(trace|debug|info|warn|error)");
+    private static final Pattern LOG_CALL = Pattern.compile("LOG\\.(trace|debug|info|warn|error)|(context\\.)?log");
     private static final Pattern MESSAGE_TYPE =
             Pattern.compile(".*(Exception|Problem|Refused|Unavailable|Unknown|Uncertain)(<>)?");
     private static final Pattern WORDS = Pattern.compile("[a-z]+[,:]? [a-z{]");

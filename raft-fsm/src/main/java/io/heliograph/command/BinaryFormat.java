@@ -117,6 +117,7 @@ public final class BinaryFormat {
             writePlacement(out, monitoring.placement());
             writeHostPorts(out, monitoring.eligible());
             writeKnown(out, monitoring.known());
+            writeAckState(out, monitoring.acks());
         }
     }
 
@@ -131,7 +132,8 @@ public final class BinaryFormat {
                 readHostPorts(in, Monitoring.MAX_SERVERS),
                 readPlacement(in),
                 readHostPorts(in, Monitoring.MAX_SERVERS),
-                readKnown(in));
+                readKnown(in),
+                readAckState(in));
     }
 
     private static void writeSemiSync(DataOutputStream out, SemiSync semiSync) throws IOException {
@@ -159,23 +161,40 @@ public final class BinaryFormat {
                 readHostPorts(in, Monitoring.MAX_SERVERS));
     }
 
-    private static void writePlacement(DataOutputStream out, Placement placement) throws IOException {
-        List<HostPort> declared =
-                Monitoring.sorted(List.copyOf(placement.dataCentres().keySet()));
-        writeHostPorts(out, declared);
-        for (HostPort server : declared) {
-            writeString(out, placement.dataCentres().getOrDefault(server, ""));
+    /** Writes the sorted addresses, then their texts. */
+    private static void writeTexts(DataOutputStream out, Map<HostPort, String> texts) throws IOException {
+        List<HostPort> servers = Monitoring.sorted(List.copyOf(texts.keySet()));
+        writeHostPorts(out, servers);
+        for (HostPort server : servers) {
+            writeString(out, texts.getOrDefault(server, ""));
         }
+    }
+
+    private static Map<HostPort, String> readTexts(DataInputStream in) throws IOException {
+        Map<HostPort, String> texts = new HashMap<>();
+        for (HostPort server : readHostPorts(in, Monitoring.MAX_SERVERS)) {
+            texts.put(server, readString(in));
+        }
+        return texts;
+    }
+
+    private static void writePlacement(DataOutputStream out, Placement placement) throws IOException {
+        writeTexts(out, placement.dataCentres());
         writeHostPorts(out, placement.preferred());
         out.writeBoolean(placement.isSameDcOnly());
     }
 
     private static Placement readPlacement(DataInputStream in) throws IOException {
-        Map<HostPort, String> dataCentres = new HashMap<>();
-        for (HostPort server : readHostPorts(in, Monitoring.MAX_SERVERS)) {
-            dataCentres.put(server, readString(in));
-        }
-        return new Placement(dataCentres, readHostPorts(in, Monitoring.MAX_SERVERS), in.readBoolean());
+        return new Placement(readTexts(in), readHostPorts(in, Monitoring.MAX_SERVERS), in.readBoolean());
+    }
+
+    static void writeAckState(DataOutputStream out, AckState state) throws IOException {
+        writeTexts(out, state.verifiedRuns());
+        writeHostPorts(out, state.excluded());
+    }
+
+    static AckState readAckState(DataInputStream in) throws IOException {
+        return new AckState(readTexts(in), readHostPorts(in, Monitoring.MAX_SERVERS));
     }
 
     /** Writes a byte, 0 or 1, then the settings if it is 1. */
@@ -216,52 +235,55 @@ public final class BinaryFormat {
     }
 
     public static void writeReparent(DataOutputStream out, Reparent reparent) throws IOException {
-        out.writeByte(reparent.phase().wireId());
         out.writeLong(reparent.id());
         out.writeByte(reparent.kind().wireId());
         writeHostPort(out, reparent.from());
         writeHostPort(out, reparent.to());
+        out.writeByte(reparent.phase().wireId());
         writeOptionalHostPort(out, reparent.earlierMaster());
-        writeHostPorts(out, reparent.witnesses());
         writeSemiSync(out, reparent.semiSync());
-        writeHostPorts(out, reparent.unrepointed());
-        out.writeInt(reparent.samples().size());
-        for (Reparent.Sample each : reparent.samples()) {
-            out.writeLong(each.time());
-            writeString(out, each.position());
-        }
+        writeHostPorts(out, reparent.baseline().witnesses());
+        writeHostPorts(out, reparent.baseline().stoppedReplicas());
+        writeString(out, reparent.baseline().minimumGtids());
+        writeHostPorts(out, reparent.errantServers());
         writeString(out, reparent.reason());
         writeString(out, reparent.by());
+        writeSteps(out, reparent.timeline());
     }
 
     public static Reparent readReparent(DataInputStream in) throws IOException {
-        Reparent.Phase phase = ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in);
-        long id = in.readLong();
-        Reparent.Kind kind = ofWireId(Reparent.Kind.values(), Reparent.Kind::wireId, in);
-        HostPort from = readHostPort(in);
-        HostPort to = readHostPort(in);
-        HostPort earlierMaster = readOptionalHostPort(in);
-        List<HostPort> witnesses = readHostPorts(in, Monitoring.MAX_SERVERS);
-        SemiSync semiSync = readSemiSync(in);
-        List<HostPort> unrepointed = readHostPorts(in, Monitoring.MAX_SERVERS);
-        int count = in.readInt();
-        List<Reparent.Sample> samples = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            samples.add(new Reparent.Sample(in.readLong(), readString(in)));
-        }
+        int limit = Monitoring.MAX_SERVERS;
         return new Reparent(
-                id,
-                kind,
-                from,
-                to,
-                phase,
-                earlierMaster,
-                witnesses,
-                semiSync,
-                unrepointed,
-                samples,
+                in.readLong(),
+                ofWireId(Reparent.Kind.values(), Reparent.Kind::wireId, in),
+                readHostPort(in),
+                readHostPort(in),
+                ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
+                readOptionalHostPort(in),
+                new Reparent.Baseline(
+                        readSemiSync(in), readHostPorts(in, limit), readHostPorts(in, limit), readString(in)),
+                readHostPorts(in, limit),
                 readString(in),
-                readString(in));
+                readString(in),
+                readSteps(in));
+    }
+
+    public static void writeSteps(DataOutputStream out, List<Step> steps) throws IOException {
+        out.writeInt(steps.size());
+        for (Step step : steps) {
+            out.writeLong(step.time());
+            out.writeByte(step.type().wireId());
+            writeString(out, step.text());
+        }
+    }
+
+    public static List<Step> readSteps(DataInputStream in) throws IOException {
+        int count = in.readInt();
+        List<Step> steps = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            steps.add(new Step(in.readLong(), ofWireId(Step.Type.values(), Step.Type::wireId, in), readString(in)));
+        }
+        return steps;
     }
 
     /**

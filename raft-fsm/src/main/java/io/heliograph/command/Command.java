@@ -41,13 +41,15 @@ public sealed interface Command {
         RECORD_NOTIFIED(24, RecordNotified.class),
         BEGIN_REPARENT(25, BeginReparent.class),
         PROMOTE_MASTER(26, PromoteMaster.class),
-        END_REPARENT(27, EndReparent.class),
 
         PAUSE(30, Pause.class),
         ADD_CLUSTER(32, AddCluster.class),
         CONFIGURE_CLUSTER(33, ConfigureCluster.class),
         ACKNOWLEDGE(34, Acknowledge.class),
-        SUSPEND_FAILOVER(35, SuspendFailover.class);
+        SUSPEND_FAILOVER(35, SuspendFailover.class),
+        ADVANCE_REPARENT(36, AdvanceReparent.class),
+        ABORT_REPARENT(37, AbortReparent.class),
+        SET_ACK_STATE(38, SetAckState.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -150,7 +152,8 @@ public sealed interface Command {
 
     /**
      * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
-     * blanks the keys.
+     * blanks the keys. An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
+     * the maintenance of either server.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
@@ -161,20 +164,44 @@ public sealed interface Command {
      * Names the only server that may be made writable, and publishes it. Naming the old master aborts the reparent.
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code DEMOTING}
+     * @param steps for the timeline
      */
-    record PromoteMaster(long reparent, SetMaster command) implements Command {}
-
-    /**
-     * Completes a reparent: every server has been repointed, or cannot be.
-     *
-     * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code PROMOTING}
-     * @param errantServers servers that cannot rejoin because they have errant transactions
-     */
-    record EndReparent(String alias, long reparent, List<HostPort> errantServers) implements Command {
-        public EndReparent {
-            errantServers = Monitoring.sorted(errantServers);
+    record PromoteMaster(long reparent, SetMaster command, List<Step> steps) implements Command {
+        public PromoteMaster {
+            steps = List.copyOf(steps);
         }
     }
+
+    /**
+     * Extends the timeline of a running reparent, and possibly enters its next phase.
+     *
+     * @param reparent {@link Reparent#id}; changes nothing unless this reparent is running
+     * @param phase entered if it directly follows the current one; only {@link PromoteMaster} ends {@code DEMOTING}
+     * @param errantServers for the phase {@code DONE}
+     */
+    record AdvanceReparent(
+            String alias, long reparent, Reparent.Phase phase, List<HostPort> errantServers, List<Step> steps)
+            implements Command {
+        public AdvanceReparent {
+            errantServers = Monitoring.sorted(errantServers);
+            steps = List.copyOf(steps);
+        }
+    }
+
+    /**
+     * Ends the running reparent at the operator's request. A switchover that has not published its candidate rolls back. Otherwise the
+     * servers stay as they are, and a cooldown keeps an automatic failover from starting again.
+     *
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
+     */
+    record AbortReparent(String alias, long decidedAt) implements Command {}
+
+    /**
+     * Replaces the {@link AckState} of a monitored cluster.
+     *
+     * @param revision revision of the cluster that this is based on; with another one, nothing changes
+     */
+    record SetAckState(String alias, long revision, AckState state) implements Command {}
 
     /**
      * Records an operator's acknowledgement for a monitored cluster.

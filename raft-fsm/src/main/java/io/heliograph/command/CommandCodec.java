@@ -1,7 +1,9 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
+import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
@@ -12,7 +14,6 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -21,6 +22,7 @@ import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
+import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
@@ -113,11 +115,23 @@ public final class CommandCodec {
             case PROMOTE_MASTER -> {
                 out.writeLong(((PromoteMaster) command).reparent());
                 writeSetMaster(out, ((PromoteMaster) command).command());
+                BinaryFormat.writeSteps(out, ((PromoteMaster) command).steps());
             }
-            case END_REPARENT -> {
-                BinaryFormat.writeString(out, ((EndReparent) command).alias());
-                out.writeLong(((EndReparent) command).reparent());
-                BinaryFormat.writeHostPorts(out, ((EndReparent) command).errantServers());
+            case ADVANCE_REPARENT -> {
+                BinaryFormat.writeString(out, ((AdvanceReparent) command).alias());
+                out.writeLong(((AdvanceReparent) command).reparent());
+                out.writeByte(((AdvanceReparent) command).phase().wireId());
+                BinaryFormat.writeHostPorts(out, ((AdvanceReparent) command).errantServers());
+                BinaryFormat.writeSteps(out, ((AdvanceReparent) command).steps());
+            }
+            case ABORT_REPARENT -> {
+                BinaryFormat.writeString(out, ((AbortReparent) command).alias());
+                out.writeLong(((AbortReparent) command).decidedAt());
+            }
+            case SET_ACK_STATE -> {
+                BinaryFormat.writeString(out, ((SetAckState) command).alias());
+                out.writeLong(((SetAckState) command).revision());
+                BinaryFormat.writeAckState(out, ((SetAckState) command).state());
             }
             case ACKNOWLEDGE -> {
                 BinaryFormat.writeString(out, ((Acknowledge) command).alias());
@@ -199,11 +213,17 @@ public final class CommandCodec {
                     case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
                     case BEGIN_REPARENT -> new BeginReparent(
                             BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
-                    case PROMOTE_MASTER -> new PromoteMaster(in.readLong(), readSetMaster(in));
-                    case END_REPARENT -> new EndReparent(
+                    case PROMOTE_MASTER -> new PromoteMaster(
+                            in.readLong(), readSetMaster(in), BinaryFormat.readSteps(in));
+                    case ADVANCE_REPARENT -> new AdvanceReparent(
                             BinaryFormat.readString(in),
                             in.readLong(),
-                            BinaryFormat.readHostPorts(in, Monitoring.MAX_SERVERS));
+                            BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
+                            BinaryFormat.readHostPorts(in, Monitoring.MAX_SERVERS),
+                            BinaryFormat.readSteps(in));
+                    case ABORT_REPARENT -> new AbortReparent(BinaryFormat.readString(in), in.readLong());
+                    case SET_ACK_STATE -> new SetAckState(
+                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
                     case ACKNOWLEDGE -> new Acknowledge(
                             BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
                     case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));

@@ -60,6 +60,11 @@ public record FailoverPolicy(Mode mode, SemiSync semiSync, long maxDataLossMilli
         return mode == Mode.SUSPENDED;
     }
 
+    /** Whether the operator has turned automatic failover on; it may be suspended. */
+    public boolean isEnabled() {
+        return mode != Mode.MANUAL;
+    }
+
     public FailoverPolicy suspended() {
         return new FailoverPolicy(Mode.SUSPENDED, SemiSync.NONE, maxDataLossMillis, noPromote);
     }

@@ -15,7 +15,12 @@ import java.util.List;
  * @param known identity and position of the master and the eligible servers; sorted
  */
 public record Monitoring(
-        Kind kind, List<HostPort> servers, Placement placement, List<HostPort> eligible, List<KnownServer> known) {
+        Kind kind,
+        List<HostPort> servers,
+        Placement placement,
+        List<HostPort> eligible,
+        List<KnownServer> known,
+        AckState acks) {
 
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
@@ -52,7 +57,7 @@ public record Monitoring(
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible, List<KnownServer> known) {
-        this(kind, servers, Placement.NONE, eligible, known);
+        this(kind, servers, Placement.NONE, eligible, known, AckState.NONE);
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible) {
@@ -68,7 +73,11 @@ public record Monitoring(
     }
 
     public Monitoring withKnown(List<HostPort> nextEligible, List<KnownServer> nextKnown) {
-        return new Monitoring(kind, servers, placement, nextEligible, nextKnown);
+        return new Monitoring(kind, servers, placement, nextEligible, nextKnown, acks);
+    }
+
+    public Monitoring withAcks(AckState next) {
+        return new Monitoring(kind, servers, placement, eligible, known, next);
     }
 
     /** Drops the eligible servers and all identities, which belong to the previous master. */

@@ -1,7 +1,12 @@
 package io.heliograph.command;
 
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,16 +14,13 @@ import org.jspecify.annotations.Nullable;
  * it.
  *
  * @param id log index of the command that began it; 0 until that command is applied
- * @param to the new master; equal to {@code from} until an automatic failover has chosen its candidate, and after an abort
+ * @param to the new master; equal to {@code from} until a failover without a named candidate has chosen one, and after a rollback or an
+ *     abort before the promotion
  * @param earlierMaster the old master of an unfinished previous reparent, from which servers may still replicate; null for none
- * @param witnesses for a manual failover, the servers that were reachable when it began: each must report its GTID set before a
- *     candidate is promoted
- * @param semiSync the semi-sync settings for the new master
- * @param unrepointed servers that do not replicate from the new master: until {@link Phase#DONE}, replicas that the operator had stopped
- *     and that stay stopped; then, servers with errant transactions
- * @param samples for an automatic failover, the old master's GTID positions of its last minute, oldest first
- * @param reason for the history; after an abort, its cause
+ * @param errantServers servers that could not rejoin, because they have errant transactions; empty until {@link Phase#DONE}
+ * @param reason for the history; after a rollback, its cause
  * @param by the caller; may be empty
+ * @param timeline oldest first; at most {@value #MAX_STEPS} steps
  */
 public record Reparent(
         long id,
@@ -27,21 +29,25 @@ public record Reparent(
         HostPort to,
         Phase phase,
         @Nullable HostPort earlierMaster,
-        List<HostPort> witnesses,
-        SemiSync semiSync,
-        List<HostPort> unrepointed,
-        List<Sample> samples,
+        Baseline baseline,
+        List<HostPort> errantServers,
         String reason,
-        String by) {
+        String by,
+        List<Step> timeline) {
+
+    /** A longer timeline drops the oldest step of its most frequent type, so that the promotion and the end are always kept. */
+    public static final int MAX_STEPS = 100;
 
     /** Type of operation, with its number in the log. */
     public enum Kind {
         /** Planned: the old master is reachable, and no data is lost. */
         SWITCHOVER(1),
-        /** The operator has declared the old master dead. */
+        /** The operator has declared the old master dead. No transaction of a reachable replica is lost. */
         MANUAL_FAILOVER(2),
         /** The nodes consider the old master dead. Applications may still reach it. */
-        AUTOMATIC_FAILOVER(3);
+        AUTOMATIC_FAILOVER(3),
+        /** As {@link #MANUAL_FAILOVER}, but the operator accepts the loss of whatever the candidate lacks. */
+        FORCED_FAILOVER(4);
 
         private final int wireId;
 
@@ -54,13 +60,15 @@ public record Reparent(
         }
     }
 
-    /** Phase of a reparent, with its number in the log. */
+    /** Phase of a reparent, in order, with its number in the log. */
     public enum Phase {
         /** No server of the cluster may be made writable. */
         DEMOTING(1),
         /** The published master may be made writable, and no other server. */
         PROMOTING(2),
-        /** Every server has been repointed, or has errant transactions. */
+        /** The promotion is finished, and is never repeated. The other servers become replicas of the new master. */
+        REPOINTING(4),
+        /** Every server has been repointed or has errant transactions, or the operator has aborted the reparent. */
         DONE(3);
 
         private final int wireId;
@@ -75,24 +83,47 @@ public record Reparent(
     }
 
     /**
-     * The GTID position of a master at one time.
+     * What was true when the reparent began, and cannot be read from the servers later.
      *
-     * @param time in milliseconds since 1970
-     * @param position as in {@link KnownServer}
+     * @param semiSync the semi-sync settings of the old master, which the new one inherits
+     * @param witnesses for a manual failover, the servers that were reachable: each must report its GTID set before a promotion
+     * @param stoppedReplicas replicas that the operator had stopped; they are repointed, but stay stopped
+     * @param minimumGtids for an automatic failover with asynchronous replication, the GTID set that a candidate needs to stay within the
+     *     maximum data loss; otherwise empty
      */
-    public record Sample(long time, String position) {}
+    public record Baseline(
+            SemiSync semiSync, List<HostPort> witnesses, List<HostPort> stoppedReplicas, String minimumGtids) {
 
+        public static final Baseline NONE = new Baseline(SemiSync.NONE, List.of(), List.of(), "");
+
+        public Baseline {
+            witnesses = Monitoring.sorted(witnesses);
+            stoppedReplicas = Monitoring.sorted(stoppedReplicas);
+        }
+    }
+
+    /**
+     * @throws IllegalArgumentException if the reason is too long
+     */
     public Reparent {
-        witnesses = Monitoring.sorted(witnesses);
-        unrepointed = Monitoring.sorted(unrepointed);
-        samples = List.copyOf(samples);
+        errantServers = Monitoring.sorted(errantServers);
+        timeline = List.copyOf(timeline);
         if (reason.length() > Command.MAX_REASON) {
             throw new IllegalArgumentException("a reason has at most " + Command.MAX_REASON + " characters");
         }
     }
 
+    /** A reparent for {@link Command.BeginReparent}. */
+    public static Reparent of(Kind kind, HostPort from, HostPort to, Baseline baseline, String reason) {
+        return new Reparent(0, kind, from, to, Phase.DEMOTING, null, baseline, List.of(), reason, "", List.of());
+    }
+
     public boolean isFailover() {
         return kind != Kind.SWITCHOVER;
+    }
+
+    public SemiSync semiSync() {
+        return baseline.semiSync();
     }
 
     /**
@@ -101,40 +132,49 @@ public record Reparent(
      * @param last the previous reparent; null for none
      */
     public Reparent begun(long index, String caller, @Nullable Reparent last) {
-        HostPort unfinished = last != null && last.phase == Phase.PROMOTING ? last.from : null;
-        return with(index, to, phase, unfinished, unrepointed, samples, reason, caller);
+        HostPort unfinished = last == null || last.phase == Phase.DONE
+                ? null
+                : last.phase == Phase.DEMOTING || last.from.equals(last.to) ? last.earlierMaster : last.from;
+        // a failover that replaces a blocked one continues its outage
+        List<Step> outage = last == null || last.phase != Phase.DEMOTING
+                ? List.of()
+                : last.timeline.stream()
+                        .filter(step -> step.type() == Step.Type.WRITES_STOPPED)
+                        .limit(1)
+                        .toList();
+        return new Reparent(index, kind, from, to, phase, unfinished, baseline, errantServers, reason, caller, outage)
+                .with(timeline);
     }
 
-    /** Enters {@link Phase#PROMOTING}, and drops the samples. */
+    /** Enters {@link Phase#PROMOTING}. */
     public Reparent promoting(HostPort master, String why) {
-        return with(id, master, Phase.PROMOTING, earlierMaster, unrepointed, List.of(), why, by);
-    }
-
-    public Reparent done(List<HostPort> errantServers) {
-        return with(id, to, Phase.DONE, earlierMaster, errantServers, samples, reason, by);
-    }
-
-    private Reparent with(
-            long nextId,
-            HostPort nextTo,
-            Phase next,
-            @Nullable HostPort nextEarlierMaster,
-            List<HostPort> nextUnrepointed,
-            List<Sample> nextSamples,
-            String nextReason,
-            String nextBy) {
         return new Reparent(
-                nextId,
-                kind,
-                from,
-                nextTo,
-                next,
-                nextEarlierMaster,
-                witnesses,
-                semiSync,
-                nextUnrepointed,
-                nextSamples,
-                nextReason,
-                nextBy);
+                id, kind, from, master, Phase.PROMOTING, earlierMaster, baseline, errantServers, why, by, timeline);
+    }
+
+    public Reparent in(Phase next, List<HostPort> errant) {
+        return new Reparent(id, kind, from, to, next, earlierMaster, baseline, errant, reason, by, timeline);
+    }
+
+    /** Appends to the timeline. Skips a step that it has, because a command whose outcome is unknown is repeated. */
+    public Reparent with(List<Step> steps) {
+        // the old and the new leader can each report the promotion
+        boolean isPromoted = timeline.stream().anyMatch(step -> step.type() == Step.Type.PROMOTED);
+        List<Step> all = Stream.concat(
+                        timeline.stream(),
+                        steps.stream().filter(step -> !isPromoted || step.type() != Step.Type.PROMOTED))
+                .distinct()
+                .collect(Collectors.toCollection(ArrayList::new));
+        while (all.size() > MAX_STEPS) {
+            Map<Step.Type, Long> counts =
+                    all.stream().collect(Collectors.groupingBy(Step::type, Collectors.counting()));
+
+            long most = Collections.max(counts.values());
+            all.remove(all.stream()
+                    .filter(step -> counts.getOrDefault(step.type(), 0L) == most)
+                    .findFirst()
+                    .orElseThrow());
+        }
+        return new Reparent(id, kind, from, to, phase, earlierMaster, baseline, errantServers, reason, by, all);
     }
 }

@@ -1,7 +1,9 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.Step;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -13,6 +15,7 @@ import java.util.Locale;
  * @param revision revision of the new write set
  * @param decidedAt time on the node that proposed the change, in milliseconds since 1970
  * @param by the caller; empty if unknown
+ * @param timeline of a switchover or failover, unless {@link MasterHistory} has dropped it; otherwise empty
  */
 public record MasterChange(
         String alias,
@@ -22,7 +25,12 @@ public record MasterChange(
         String reason,
         Revision revision,
         long decidedAt,
-        String by) {
+        String by,
+        List<Step> timeline) {
+
+    MasterChange with(List<Step> steps) {
+        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps);
+    }
 
     /** How the master was changed, with its number in snapshots. */
     public enum Kind {

@@ -1,5 +1,7 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,6 +14,9 @@ public final class MasterHistory {
 
     public static final int CAPACITY = 1000;
 
+    /** Every snapshot contains the history, so that the oldest entries lose their timelines when all together exceed this many characters. */
+    static final int MAX_TIMELINE_CHARS = 1_000_000;
+
     private volatile List<MasterChange> history = List.of();
 
     /** Returns all, oldest first; immutable. */
@@ -19,9 +24,35 @@ public final class MasterHistory {
         return history;
     }
 
+    /** Copies the timeline of a reparent to its entry, if it has changed the master. */
+    void update(String alias, Reparent reparent) {
+        List<MasterChange> next = new ArrayList<>(history);
+        for (int i = next.size() - 1; i >= 0 && next.get(i).revision().index() > reparent.id(); i--) {
+            // any other change of this cluster's master would have ended the reparent
+            if (next.get(i).alias().equals(alias) && next.get(i).to().equals(reparent.to())) {
+                next.set(i, next.get(i).with(reparent.timeline()));
+                set(next);
+                return;
+            }
+        }
+    }
+
     void add(MasterChange change) {
         List<MasterChange> next = new ArrayList<>(history);
         next.add(change);
-        history = List.copyOf(next.subList(Math.max(0, next.size() - CAPACITY), next.size()));
+        set(next.subList(Math.max(0, next.size() - CAPACITY), next.size()));
+    }
+
+    private void set(List<MasterChange> next) {
+        int chars = 0;
+        for (int i = next.size() - 1; i >= 0; i--) {
+            for (Step step : next.get(i).timeline()) {
+                chars += step.text().length();
+            }
+            if (chars > MAX_TIMELINE_CHARS) {
+                next.set(i, next.get(i).with(List.of()));
+            }
+        }
+        history = List.copyOf(next);
     }
 }

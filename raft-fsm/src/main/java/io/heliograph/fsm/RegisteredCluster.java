@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
@@ -9,6 +10,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -63,12 +65,30 @@ public record RegisteredCluster(
 
     /** Whether the leader manages its servers: a reparent is running, or automatic failover is on or suspended. */
     public boolean needsReconciling() {
-        return isReparenting() || policy.isAutomatic() || policy.isSuspended();
+        return isReparenting() || policy.isEnabled();
     }
 
-    /** Returns the semi-sync settings that the leader maintains on the servers. */
+    /** Returns the semi-sync settings that the leader maintains on the servers, without the replicas that are excluded for maintenance. */
     public SemiSync semiSync() {
-        return policy.isSuspended() && reparentOrNull != null ? reparentOrNull.semiSync() : policy.semiSync();
+        SemiSync all = policy.isSuspended() && reparentOrNull != null ? reparentOrNull.semiSync() : policy.semiSync();
+        List<HostPort> excluded = acks().excluded();
+        return new SemiSync(
+                all.servers().stream()
+                        .filter(server -> !excluded.contains(server))
+                        .toList(),
+                all.requiredAcks(),
+                all.timeoutMillis());
+    }
+
+    public AckState acks() {
+        return monitoringOrNull == null ? AckState.NONE : monitoringOrNull.acks();
+    }
+
+    /**
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public boolean isInMaintenance(HostPort server, long millis) {
+        return restrictions.pausedUntil(server) > millis;
     }
 
     RegisteredCluster withRevision(Revision next) {
@@ -139,7 +159,7 @@ public record RegisteredCluster(
                 restrictions);
     }
 
-    RegisteredCluster withReparent(Reparent next) {
+    RegisteredCluster withReparent(@Nullable Reparent next) {
         return new RegisteredCluster(
                 alias, name, prefix, master, revision, generation, monitoringOrNull, policy, next, restrictions);
     }

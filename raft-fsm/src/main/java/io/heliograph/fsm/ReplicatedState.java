@@ -10,6 +10,9 @@ import io.heliograph.kv.WriteSet;
  */
 public final class ReplicatedState {
 
+    /** The end of a pause that only {@code resume} ends: 9999-12-31, in milliseconds since 1970. */
+    public static final long INDEFINITELY = 253_402_214_400_000L;
+
     /** Epoch of a group that was never restored. */
     static final long FIRST_EPOCH = 1;
 
@@ -54,6 +57,11 @@ public final class ReplicatedState {
     /** Before this time, in milliseconds since 1970, there is no automatic failover of any cluster; 0 for none. */
     public long pausedUntil() {
         return pausedUntil;
+    }
+
+    /** Returns the later of the cluster's pause and that of all clusters, in milliseconds since 1970; 0 for none. */
+    public long pausedUntil(RegisteredCluster cluster) {
+        return Math.max(pausedUntil, cluster.restrictions().pausedUntil(null));
     }
 
     void setPausedUntil(long millis) {

@@ -212,6 +212,7 @@ final class SnapshotCodec {
             out.writeLong(each.revision().value());
             out.writeLong(each.decidedAt());
             BinaryFormat.writeString(out, each.by());
+            BinaryFormat.writeSteps(out, each.timeline());
         }
     }
 
@@ -227,7 +228,8 @@ final class SnapshotCodec {
                             BinaryFormat.readString(in),
                             new Revision(in.readLong()),
                             in.readLong(),
-                            BinaryFormat.readString(in)));
+                            BinaryFormat.readString(in),
+                            BinaryFormat.readSteps(in)));
         }
     }
 

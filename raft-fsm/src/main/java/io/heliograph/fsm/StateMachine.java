@@ -1,10 +1,13 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
+import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
@@ -14,7 +17,6 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -23,6 +25,7 @@ import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
+import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
@@ -37,6 +40,7 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
 import io.heliograph.command.UndecodableCommandException;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -146,7 +150,9 @@ public final class StateMachine {
             case BLANK_MASTER -> blankMaster(now, index, (BlankMaster) command);
             case BEGIN_REPARENT -> beginReparent(now, index, (BeginReparent) command, by);
             case PROMOTE_MASTER -> promoteMaster(now, index, (PromoteMaster) command);
-            case END_REPARENT -> endReparent(now, (EndReparent) command);
+            case ADVANCE_REPARENT -> advanceReparent(now, (AdvanceReparent) command);
+            case ABORT_REPARENT -> abortReparent(now, (AbortReparent) command, by);
+            case SET_ACK_STATE -> setAckState(now, (SetAckState) command);
             case ACKNOWLEDGE -> acknowledge(now, (Acknowledge) command);
             case SUSPEND_FAILOVER -> update(now, ((SuspendFailover) command).alias(), StateMachine::suspend);
             case PAUSE -> pause(now, (Pause) command);
@@ -259,6 +265,8 @@ public final class StateMachine {
     private static Monitoring monitoring(RegisteredCluster cluster, ClusterSettings settings) {
         Optional<Monitoring> before = cluster.monitoring().filter(each -> each.kind() == settings.kind());
         List<HostPort> servers = settings.servers();
+        Map<HostPort, String> verifiedRuns = new HashMap<>(cluster.acks().verifiedRuns());
+        verifiedRuns.keySet().retainAll(servers);
         return new Monitoring(
                 settings.kind(),
                 servers,
@@ -270,7 +278,13 @@ public final class StateMachine {
                 before.stream()
                         .flatMap(each -> each.known().stream())
                         .filter(each -> servers.contains(each.server()))
-                        .toList());
+                        .toList(),
+                // with other semi-sync replicas, none is excluded until the leader has established that again
+                new AckState(
+                        verifiedRuns,
+                        settings.policy().semiSync().equals(cluster.policy().semiSync())
+                                ? cluster.acks().excluded()
+                                : List.of()));
     }
 
     private static Refused concurrentChange(String alias) {
@@ -317,7 +331,12 @@ public final class StateMachine {
         if (known.isEmpty()) {
             return new Done(Revision.NONE, false, List.of());
         }
-        Done published = publishNewMaster(now, index, set, known, null, MasterChange.Kind.DETECTED, "");
+        // refilling the blank keys of the same master must not end the repointing of the other servers
+        Reparent reparent = known.filter(cluster ->
+                        cluster.master().address().equals(set.master().address()))
+                .map(RegisteredCluster::reparentOrNull)
+                .orElse(null);
+        Done published = publishNewMaster(now, index, set, known, reparent, MasterChange.Kind.DETECTED, "");
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
         now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutEligible()));
         return published;
@@ -340,7 +359,6 @@ public final class StateMachine {
     }
 
     private CommandResult beginReparent(ReplicatedState now, long index, BeginReparent command, String by) {
-
         Optional<RegisteredCluster> known = now.clusters()
                 .get(command.alias())
                 .filter(cluster ->
@@ -353,42 +371,144 @@ public final class StateMachine {
         if (switchover.isPresent()) {
             return switchover.get();
         }
+        Reparent reparent = command.reparent();
+        boolean isAllowed =
+                switch (reparent.kind()) {
+                    case SWITCHOVER -> !known.get().isDemoting();
+                    case MANUAL_FAILOVER, FORCED_FAILOVER -> true;
+                    case AUTOMATIC_FAILOVER -> known.get().policy().isAutomatic()
+                            && !known.get().isDemoting()
+                            && now.pausedUntil(known.get()) <= command.decidedAt()
+                            && !isRestricted(known.get(), reparent, command.decidedAt());
+                };
+        if (!isAllowed) {
+            return concurrentChange(command.alias());
+        }
+        Step started = new Step(command.decidedAt(), Step.Type.STARTED, reparent.reason());
         RegisteredCluster cluster = known.get()
-                .withReparent(command.reparent().begun(index, by, known.get().reparentOrNull()));
+                .withReparent(
+                        reparent.begun(index, by, known.get().reparentOrNull()).with(List.of(started)));
         now.clusters().put(cluster);
-        return command.reparent().isFailover()
+        return reparent.isFailover()
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
 
     private CommandResult promoteMaster(ReplicatedState now, long index, PromoteMaster command) {
         SetMaster set = command.command();
-        Optional<RegisteredCluster> known =
-                withReparentId(now, set.alias(), command.reparent()).filter(RegisteredCluster::isDemoting);
-        if (known.isEmpty()) {
+        RegisteredCluster cluster = running(now, set.alias())
+                .filter(each -> each.isDemoting() && reparentOf(each).id() == command.reparent())
+                .orElse(null);
+        if (cluster == null) {
             return new Done(Revision.NONE, false, List.of());
         }
-        Reparent next = Objects.requireNonNull(known.get().reparentOrNull())
-                .promoting(set.master().address(), set.reason());
-        boolean isPublished =
-                set.master().address().equals(known.get().master().address()) && !now.isBlank(known.get());
-        if (!isPublished) {
-            boolean startsCooldown = next.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
-                    && !next.to().equals(next.from());
-            long cooldownUntil = set.decidedAt() + FailoverRestrictions.COOLDOWN_MILLIS;
-            return publishNewMaster(
-                    now,
-                    index,
-                    set,
-                    known.map(cluster -> startsCooldown
-                            ? cluster.withRestrictions(cluster.restrictions().withCooldownUntil(cooldownUntil))
-                            : cluster),
-                    next,
-                    next.isFailover() ? MasterChange.Kind.FAILOVER : MasterChange.Kind.SWITCHOVER,
-                    next.by());
+        Reparent next = reparentOf(cluster)
+                .promoting(set.master().address(), set.reason())
+                .with(command.steps());
+        if (next.to().equals(cluster.master().address()) && !now.isBlank(cluster)) {
+            now.clusters().put(cluster.withReparent(next));
+            return new Done(cluster.revision(), true, List.of());
         }
-        now.clusters().put(known.get().withReparent(next));
-        return new Done(known.get().revision(), true, List.of());
+        if (next.kind() == Reparent.Kind.AUTOMATIC_FAILOVER && !next.to().equals(next.from())) {
+            if (isRestricted(cluster, next, set.decidedAt())) {
+                return concurrentChange(set.alias());
+            }
+            cluster = startCooldown(cluster, set.decidedAt());
+        }
+        Step published = new Step(set.decidedAt(), Step.Type.PUBLISHED, next.to() + " is published as the master");
+        Done done = publishNewMaster(
+                now,
+                index,
+                set,
+                Optional.of(cluster),
+                next.with(List.of(published)),
+                next.isFailover() ? MasterChange.Kind.FAILOVER : MasterChange.Kind.SWITCHOVER,
+                next.by());
+        // keep the identities: the old master can return after weeks, or another server at its address
+        Monitoring monitoring = cluster.monitoring().orElseThrow();
+        if (!next.to().equals(next.from())) {
+            List<KnownServer> both = monitoring.known().stream()
+                    .filter(each ->
+                            each.server().equals(next.from()) || each.server().equals(next.to()))
+                    .toList();
+            now.clusters()
+                    .put(now.clusters()
+                            .get(set.alias())
+                            .orElseThrow()
+                            .withMonitoring(monitoring.withKnown(List.of(next.from()), both)));
+        }
+        return done;
+    }
+
+    /** Whether cooldown or maintenance forbids an automatic failover. Neither forbids making the same master writable again. */
+    private static boolean isRestricted(RegisteredCluster cluster, Reparent reparent, long time) {
+        return !reparent.to().equals(reparent.from())
+                && (cluster.restrictions().cooldownUntil() > time
+                        || cluster.isInMaintenance(reparent.from(), time)
+                        || cluster.isInMaintenance(reparent.to(), time));
+    }
+
+    private static RegisteredCluster startCooldown(RegisteredCluster cluster, long time) {
+        return cluster.withRestrictions(
+                cluster.restrictions().withCooldownUntil(time + FailoverRestrictions.COOLDOWN_MILLIS));
+    }
+
+    private static CommandResult advanceReparent(ReplicatedState now, AdvanceReparent command) {
+        Optional<RegisteredCluster> known = running(now, command.alias())
+                .filter(cluster -> reparentOf(cluster).id() == command.reparent());
+        known.ifPresent(cluster -> {
+            Reparent current = reparentOf(cluster);
+            boolean isNext = current.phase() == Reparent.Phase.PROMOTING
+                    ? command.phase() == Reparent.Phase.REPOINTING
+                    : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;
+            record(
+                    now,
+                    cluster,
+                    (isNext ? current.in(command.phase(), command.errantServers()) : current).with(command.steps()));
+        });
+        return new Done(Revision.NONE, known.isPresent(), List.of());
+    }
+
+    private static CommandResult abortReparent(ReplicatedState now, AbortReparent command, String by) {
+        RegisteredCluster cluster = running(now, command.alias()).orElse(null);
+        if (cluster == null) {
+            return now.clusters().get(command.alias()).isEmpty()
+                    ? unknownCluster(command.alias())
+                    : new Done(Revision.NONE, false, List.of());
+        }
+        String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
+        Reparent aborted = reparentOf(cluster).with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
+        if (cluster.isDemoting()) {
+            aborted = aborted.promoting(aborted.from(), reason);
+        }
+        boolean rollsBack = cluster.isDemoting() && !aborted.isFailover();
+        boolean wouldRestart =
+                cluster.policy().isAutomatic() && !rollsBack && aborted.phase() == Reparent.Phase.PROMOTING;
+        record(
+                now,
+                wouldRestart ? startCooldown(cluster, command.decidedAt()) : cluster,
+                rollsBack ? aborted : aborted.in(Reparent.Phase.DONE, List.of()));
+        return new Done(Revision.NONE, true, List.of());
+    }
+
+    private static void record(ReplicatedState now, RegisteredCluster cluster, Reparent reparent) {
+        now.clusters().put(cluster.withReparent(reparent));
+        now.history().update(cluster.alias(), reparent);
+    }
+
+    private static Optional<RegisteredCluster> running(ReplicatedState now, String alias) {
+        return now.clusters().get(alias).filter(RegisteredCluster::isReparenting);
+    }
+
+    private static Reparent reparentOf(RegisteredCluster cluster) {
+        return Objects.requireNonNull(cluster.reparentOrNull());
+    }
+
+    private static CommandResult setAckState(ReplicatedState now, SetAckState command) {
+        Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
+        known.ifPresent(cluster -> now.clusters()
+                .put(cluster.withMonitoring(cluster.monitoring().orElseThrow().withAcks(command.state()))));
+        return new Done(Revision.NONE, known.isPresent(), List.of());
     }
 
     private static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
@@ -435,16 +555,6 @@ public final class StateMachine {
         return new Done(next.revision(), !next.equals(known.get()), List.of());
     }
 
-    private static CommandResult endReparent(ReplicatedState now, EndReparent command) {
-        Optional<RegisteredCluster> known = withReparentId(now, command.alias(), command.reparent())
-                .filter(cluster ->
-                        Objects.requireNonNull(cluster.reparentOrNull()).phase() == Reparent.Phase.PROMOTING);
-        known.ifPresent(cluster -> now.clusters()
-                .put(cluster.withReparent(
-                        Objects.requireNonNull(cluster.reparentOrNull()).done(command.errantServers()))));
-        return new Done(Revision.NONE, known.isPresent(), List.of());
-    }
-
     /** Rejects a change during the demotion of a switchover, which would leave the old master read-only. That phase lasts seconds. */
     private static Optional<Refused> rejectDuringSwitchover(RegisteredCluster cluster) {
         return Optional.ofNullable(cluster.reparentOrNull())
@@ -454,13 +564,6 @@ public final class StateMachine {
                         "a switchover of '" + cluster.alias() + "' is running, from " + reparent.from() + " to "
                                 + reparent.to() + "; try again in a few seconds",
                         reparent.from()));
-    }
-
-    private static Optional<RegisteredCluster> withReparentId(ReplicatedState now, String alias, long id) {
-        return now.clusters()
-                .get(alias)
-                .filter(cluster -> cluster.reparentOrNull() != null
-                        && cluster.reparentOrNull().id() == id);
     }
 
     private Done publishNewMaster(
@@ -504,7 +607,8 @@ public final class StateMachine {
                             command.reason(),
                             revision,
                             command.decidedAt(),
-                            by));
+                            by,
+                            reparent == null ? List.of() : reparent.timeline()));
         }
         // after adding the history entry, because delivery looks it up
         listener.changed(heads);
@@ -770,6 +874,9 @@ public final class StateMachine {
      * Encodes the state for a new group. Raises the epoch by one and gives every write set a new revision, so that all
      * are newer than the last writes of the old group. See also {@link ReplicatedState#isRestored}.
      *
+     * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no {@link AckState},
+     * and starts with automatic failover paused.
+     *
      * @param group random number of the new group; not 0
      */
     public synchronized byte[] snapshotOfNextEpoch(long group) {
@@ -780,11 +887,18 @@ public final class StateMachine {
         next.raiseLevel(old.level());
         Revision revision = Revision.of(next.epoch(), old.lastIndex());
         old.desired().all().forEach(set -> next.desired().put(set.withRevision(revision)));
-        old.clusters().all().forEach(each -> next.clusters().put(each.withRevision(revision)));
+        for (RegisteredCluster each : old.clusters().all()) {
+            Monitoring unverified = each.monitoring()
+                    .map(monitoring -> monitoring.withAcks(AckState.NONE))
+                    .orElse(null);
+            next.clusters().put(each.withRevision(revision).withReparent(null).withMonitoring(unverified));
+        }
         old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
         next.setNotified(old.notified());
-        next.setPausedUntil(old.pausedUntil());
+        boolean hasAutomatic =
+                old.clusters().all().stream().anyMatch(each -> each.policy().isEnabled());
+        next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
         return snapshots.encode(next);
     }
 

@@ -67,12 +67,14 @@ class CommandCodecTest {
                         "RECORD_NOTIFIED=24",
                         "BEGIN_REPARENT=25",
                         "PROMOTE_MASTER=26",
-                        "END_REPARENT=27",
                         "PAUSE=30",
                         "ADD_CLUSTER=32",
                         "CONFIGURE_CLUSTER=33",
                         "ACKNOWLEDGE=34",
-                        "SUSPEND_FAILOVER=35");
+                        "SUSPEND_FAILOVER=35",
+                        "ADVANCE_REPARENT=36",
+                        "ABORT_REPARENT=37",
+                        "SET_ACK_STATE=38");
     }
 
     static Stream<String> examples() {

@@ -1,7 +1,9 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
+import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
@@ -12,7 +14,6 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -21,6 +22,7 @@ import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
+import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
@@ -56,17 +58,20 @@ final class Commands {
 
     private static final Reparent REPARENT = new Reparent(
             7,
-            Reparent.Kind.MANUAL_FAILOVER,
+            Reparent.Kind.AUTOMATIC_FAILOVER,
             IPV4.address(),
             IPV6.address(),
             Reparent.Phase.DEMOTING,
             IPV6.address(),
+            new Reparent.Baseline(
+                    new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
+                    List.of(IPV6.address()),
+                    List.of(IPV4.address()),
+                    "0-1:1-9"),
             List.of(IPV6.address()),
-            new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
-            List.of(IPV6.address()),
-            List.of(new Reparent.Sample(1_700_000_000_000L, "0-1:1-9")),
             "db1 is off",
-            "alice");
+            "alice",
+            List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
 
     private Commands() {}
 
@@ -128,8 +133,17 @@ final class Commands {
         examples.put(
                 "command-promote-master",
                 new PromoteMaster(
-                        7, new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0)));
-        examples.put("command-end-reparent", new EndReparent("orders", 7, List.of(IPV6.address())));
+                        7,
+                        new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
+                        REPARENT.timeline()));
+        examples.put(
+                "command-advance-reparent",
+                new AdvanceReparent("orders", 7, Reparent.Phase.DONE, List.of(IPV6.address()), REPARENT.timeline()));
+        examples.put("command-abort-reparent", new AbortReparent("orders", 1_700_000_000_000L));
+        examples.put(
+                "command-set-ack-state",
+                new SetAckState(
+                        "orders", 7, new AckState(Map.of(IPV4.address(), "1700000000"), List.of(IPV6.address()))));
         examples.put(
                 "command-pause",
                 new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
@@ -190,14 +204,11 @@ final class Commands {
                         to,
                         phase,
                         to,
+                        new Reparent.Baseline(new SemiSync(servers, servers.size(), number), servers, servers, text),
                         servers,
-                        new SemiSync(servers, servers.size(), number),
-                        servers,
-                        servers.stream()
-                                .map(server -> new Reparent.Sample(number, text))
-                                .toList(),
                         text,
-                        text));
+                        text,
+                        List.of(new Step(number, Step.Type.STARTED, text))));
         return Map.of(
                 Pause.class,
                 Combinators.combine(
@@ -213,15 +224,22 @@ final class Commands {
                 Combinators.combine(names(), Arbitraries.longs(), reparents, Arbitraries.longs())
                         .as(BeginReparent::new),
                 PromoteMaster.class,
-                Combinators.combine(Arbitraries.longs(), setMasters()).as(PromoteMaster::new),
+                Combinators.combine(Arbitraries.longs(), setMasters(), reparents.map(Reparent::timeline))
+                        .as(PromoteMaster::new),
                 SuspendFailover.class,
                 names().map(SuspendFailover::new),
-                EndReparent.class,
-                Combinators.combine(
-                                names(),
-                                Arbitraries.longs(),
-                                addresses().list().uniqueElements().ofMaxSize(4))
-                        .as(EndReparent::new));
+                AdvanceReparent.class,
+                Combinators.combine(names(), reparents)
+                        .as((alias, each) -> new AdvanceReparent(
+                                alias, each.id(), each.phase(), each.errantServers(), each.timeline())),
+                AbortReparent.class,
+                Combinators.combine(names(), Arbitraries.longs()).as(AbortReparent::new),
+                SetAckState.class,
+                Combinators.combine(names(), reparents)
+                        .as((alias, each) -> new SetAckState(
+                                alias,
+                                each.id(),
+                                new AckState(Map.of(each.from(), each.reason()), each.errantServers()))));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMonitoring() {

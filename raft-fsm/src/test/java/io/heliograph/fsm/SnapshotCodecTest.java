@@ -72,19 +72,12 @@ class SnapshotCodecTest {
                 "orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(from, replica), policy, placement)));
         m.done(new Command.Pause("orders", replica, 99, 9, "upgrade"));
         m.done(new Command.Pause("orders", null, 98, 9, ""));
-        Reparent reparent = new Reparent(
-                0,
-                Reparent.Kind.AUTOMATIC_FAILOVER,
+        Reparent reparent = Reparent.of(
+                Reparent.Kind.MANUAL_FAILOVER,
                 from,
                 from,
-                Reparent.Phase.DEMOTING,
-                null,
-                List.of(),
-                semiSync,
-                List.of(),
-                List.of(new Reparent.Sample(1_700_000_000_000L, "0-1:1-9")),
-                "db5 is off",
-                "");
+                new Reparent.Baseline(semiSync, List.of(replica), List.of(from), "0-1:1-9"),
+                "db5 is off");
         m.done(new Command.BeginReparent("orders", revision(m), reparent, 8));
     }
 

@@ -2,10 +2,11 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.BeginReparent;
-import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.FailoverPolicy;
@@ -16,19 +17,27 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Kind;
 import io.heliograph.command.Reparent.Phase;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Switchovers and failovers in the replicated state. */
 class StateMachineReparentTest {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");
     private static final HostPort DB2 = HostPort.parse("db2:3306");
+
+    private static final AckState ACKS = new AckState(Map.of(DB2, "run"), List.of(DB2));
 
     private final Machine m = new Machine();
 
@@ -47,8 +56,7 @@ class StateMachineReparentTest {
     }
 
     private static Reparent reparent(Kind kind) {
-        return new Reparent(
-                0, kind, DB1, DB2, Phase.DEMOTING, null, List.of(), SemiSync.NONE, List.of(), List.of(), "", "");
+        return Reparent.of(kind, DB1, DB2, Reparent.Baseline.NONE, "");
     }
 
     private CommandResult begin(boolean isFailover) {
@@ -58,8 +66,301 @@ class StateMachineReparentTest {
     }
 
     private boolean promote(long reparent, String master) {
-        return m.done(new PromoteMaster(reparent, Machine.publish("orders", master)))
+        return m.done(new PromoteMaster(reparent, Machine.publish("orders", master), List.of()))
                 .changed();
+    }
+
+    private void advance(Phase phase, Step... steps) {
+        m.done(new AdvanceReparent("orders", reparent().id(), phase, List.of(), List.of(steps)));
+    }
+
+    private CommandResult begin(Kind kind, HostPort to) {
+        return m.apply(new BeginReparent(
+                "orders",
+                cluster().revision().value(),
+                Reparent.of(kind, cluster().master().address(), to, Reparent.Baseline.NONE, "why"),
+                5));
+    }
+
+    private void runUntil(Kind kind, Phase phase) {
+        begin(kind, DB2);
+        if (phase != Phase.DEMOTING) {
+            promote(reparent().id(), "db2:3306");
+            advance(phase);
+        }
+        assertThat(reparent().phase()).isEqualTo(phase);
+    }
+
+    private void enableAutomaticFailover() {
+        FailoverPolicy policy = FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 9), List.of());
+        m.done(m.configure("orders", cluster().settings().orElseThrow().withPolicy(policy)));
+    }
+
+    private boolean abort() {
+        return m.done(new Command.Attributed("bob", new Command.AbortReparent("orders", 2000)))
+                .changed();
+    }
+
+    private List<MasterChange> history() {
+        return m.machine.state().history().all();
+    }
+
+    private boolean setAcks(AckState state) {
+        return m.done(new Command.SetAckState("orders", cluster().revision().value(), state))
+                .changed();
+    }
+
+    @Test
+    void when_a_phase_does_not_follow_the_current_one_then_it_is_not_entered() {
+        begin(false);
+        Stream.of(Phase.values()).forEach(this::advance);
+        assertThat(reparent().phase()).isEqualTo(Phase.DEMOTING);
+
+        promote(reparent().id(), "db2:3306");
+        Stream.of(Phase.DEMOTING, Phase.DONE).forEach(this::advance);
+        assertThat(reparent().phase()).isEqualTo(Phase.PROMOTING);
+
+        Stream.of(Phase.REPOINTING, Phase.PROMOTING, Phase.DEMOTING).forEach(this::advance);
+        assertThat(promote(reparent().id(), "db1:3306")).isFalse();
+        assertThat(reparent().phase()).isEqualTo(Phase.REPOINTING);
+
+        advance(Phase.DONE);
+        Reparent done = reparent();
+        advance(Phase.REPOINTING, new Step(9, Step.Type.BLOCKED, "late"));
+        assertThat(reparent()).isEqualTo(done);
+    }
+
+    @Test
+    void when_a_command_belongs_to_a_replaced_failover_then_it_changes_nothing() {
+        begin(true);
+        long replaced = reparent().id();
+        runUntil(Kind.FORCED_FAILOVER, Phase.PROMOTING);
+
+        assertThat(m.done(new AdvanceReparent("orders", replaced, Phase.REPOINTING, List.of(), List.of()))
+                        .changed())
+                .isFalse();
+        assertThat(reparent().phase()).isEqualTo(Phase.PROMOTING);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SWITCHOVER", "AUTOMATIC_FAILOVER"})
+    void when_a_failover_is_demoting_then_only_a_manual_failover_replaces_it(Kind kind) {
+        enableAutomaticFailover();
+        begin(true);
+
+        assertThat(begin(kind, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.FORCED_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "orders"})
+    void when_failover_is_paused_then_nothing_begins_automatically_until_the_pause_expires(String alias) {
+        enableAutomaticFailover();
+        m.done(new Pause(alias, null, 6, 1, ""));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(m.value("mysql/master/orders")).isEqualTo("db1:3306");
+
+        m.done(new Pause(alias, null, 5, 1, ""));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
+
+        m.done(new Pause(alias, null, 9999, 6, ""));
+        assertThat(promote(reparent().id(), "db2:3306"))
+                .as("a running failover completes")
+                .isTrue();
+        assertThat(begin(Kind.MANUAL_FAILOVER, DB1)).isInstanceOf(CommandResult.Done.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"db1:3306", "db2:3306"})
+    void when_a_server_is_in_maintenance_then_it_is_neither_replaced_nor_promoted_automatically(String server) {
+        enableAutomaticFailover();
+        m.done(new Pause("orders", HostPort.parse(server), 9999, 1, ""));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+
+        begin(Kind.AUTOMATIC_FAILOVER, DB1);
+        assertThat(m.apply(new PromoteMaster(reparent().id(), Machine.publish("orders", "db2:3306"), List.of())))
+                .isInstanceOf(CommandResult.Refused.class);
+        assertThat(promote(reparent().id(), "db1:3306"))
+                .as("the same master again")
+                .isTrue();
+
+        begin(Kind.MANUAL_FAILOVER, DB2);
+        assertThat(promote(reparent().id(), "db2:3306")).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SWITCHOVER,         DEMOTING,   PROMOTING, db1:3306, db1:3306, false",
+        "SWITCHOVER,         PROMOTING,  DONE,      db2:3306, db2:3306, true",
+        "SWITCHOVER,         REPOINTING, DONE,      db2:3306, db2:3306, false",
+        "MANUAL_FAILOVER,    DEMOTING,   DONE,      db1:3306, '',       true",
+        "MANUAL_FAILOVER,    PROMOTING,  DONE,      db2:3306, db2:3306, true",
+        "MANUAL_FAILOVER,    REPOINTING, DONE,      db2:3306, db2:3306, false",
+        "FORCED_FAILOVER,    DEMOTING,   DONE,      db1:3306, '',       true",
+        "FORCED_FAILOVER,    PROMOTING,  DONE,      db2:3306, db2:3306, true",
+        "FORCED_FAILOVER,    REPOINTING, DONE,      db2:3306, db2:3306, false",
+        "AUTOMATIC_FAILOVER, DEMOTING,   DONE,      db1:3306, '',       true",
+        "AUTOMATIC_FAILOVER, PROMOTING,  DONE,      db2:3306, db2:3306, true",
+        "AUTOMATIC_FAILOVER, REPOINTING, DONE,      db2:3306, db2:3306, false"
+    })
+    void when_the_operator_aborts_then_only_a_demoting_switchover_rolls_back(
+            Kind kind, Phase phase, Phase after, String master, String key, boolean startsCooldown) {
+        enableAutomaticFailover();
+        runUntil(kind, phase);
+
+        assertThat(abort()).isTrue();
+
+        assertThat(reparent().phase()).isEqualTo(after);
+        assertThat(reparent().to()).isEqualTo(cluster().master().address()).hasToString(master);
+        assertThat(m.value("mysql/master/orders")).isEqualTo(key);
+        assertThat(cluster().restrictions().cooldownUntil() == 2000 + FailoverRestrictions.COOLDOWN_MILLIS)
+                .isEqualTo(startsCooldown);
+        assertThat(reparent().timeline()).endsWith(new Step(2000, Step.Type.ABORTED, "aborted by bob"));
+        assertThat(promote(reparent().id(), "db2:3306")).isFalse();
+    }
+
+    @Test
+    void when_a_rollback_is_aborted_then_it_ends_and_a_third_abort_changes_nothing() {
+        begin(false);
+        abort();
+
+        assertThat(abort()).isTrue();
+        assertThat(cluster().isReparenting()).isFalse();
+        assertThat(cluster().restrictions().cooldownUntil())
+                .as("automatic failover is off")
+                .isZero();
+        assertThat(abort()).isFalse();
+        assertThat(m.refused(new Command.AbortReparent("other", 1)).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
+    }
+
+    @Test
+    void when_a_failover_was_aborted_then_it_does_not_begin_again_until_the_operator_acknowledges() {
+        enableAutomaticFailover();
+        begin(Kind.AUTOMATIC_FAILOVER, DB2);
+        abort();
+
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        m.done(new Command.Acknowledge("orders", null));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
+    }
+
+    @Test
+    void when_a_reparent_advances_then_its_own_history_entry_has_the_timeline_without_repetitions() {
+        runUntil(Kind.SWITCHOVER, Phase.REPOINTING);
+        begin(Kind.SWITCHOVER, DB1);
+        promote(reparent().id(), "db1:3306");
+        List<MasterChange> earlier = history();
+        begin(Kind.SWITCHOVER, DB2);
+        advance(Phase.DEMOTING, new Step(1000, Step.Type.WRITES_STOPPED, ""));
+        m.done(new PromoteMaster(
+                reparent().id(),
+                Machine.publish("orders", "db2:3306"),
+                List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, ""))));
+        advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
+        advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
+        advance(Phase.DONE, new Step(1500, Step.Type.COMPLETED, ""));
+
+        assertThat(reparent().timeline())
+                .extracting(step -> step.type().text())
+                .containsExactly("started", "writes-stopped", "candidate-chosen", "published", "promoted", "completed");
+        assertThat(history()).startsWith(earlier.get(0), earlier.get(1));
+        assertThat(history().get(2).timeline()).isEqualTo(reparent().timeline());
+        assertThat(Step.outageMillis(reparent().timeline())).contains(400L);
+    }
+
+    @Test
+    void when_a_forced_failover_replaces_a_blocked_one_then_the_outage_counts_from_the_first() {
+        begin(true);
+        advance(Phase.DEMOTING, new Step(1000, Step.Type.WRITES_STOPPED, ""), new Step(1001, Step.Type.HOOK, ""));
+        runUntil(Kind.FORCED_FAILOVER, Phase.PROMOTING);
+        advance(Phase.REPOINTING, new Step(61_000, Step.Type.PROMOTED, ""));
+
+        assertThat(Step.outageMillis(reparent().timeline())).contains(60_000L);
+        assertThat(reparent().timeline()).extracting(Step::type).doesNotContain(Step.Type.HOOK);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BLOCKED", "REPOINTED"})
+    void when_the_timeline_is_full_then_it_keeps_its_beginning_and_its_end(Step.Type frequent) {
+        runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
+        IntStream.range(0, 150).forEach(i -> advance(Phase.REPOINTING, new Step(i, frequent, "step " + i)));
+        abort();
+
+        assertThat(reparent().timeline())
+                .hasSize(Reparent.MAX_STEPS)
+                .extracting(Step::text)
+                .startsWith("why", "db2:3306 is published as the master")
+                .endsWith("step 149", "aborted by bob");
+    }
+
+    @Test
+    void when_the_timelines_are_long_then_the_oldest_entries_lose_theirs_and_the_snapshot_stays_small() {
+        Step[] steps = IntStream.range(0, 90)
+                .mapToObj(i -> new Step(i, Step.Type.BLOCKED, "x".repeat(5000)))
+                .toArray(Step[]::new);
+        for (int i = 0; i < 30; i++) {
+            HostPort next = i % 2 == 0 ? DB2 : DB1;
+            begin(Kind.SWITCHOVER, next);
+            promote(reparent().id(), next.toString());
+            advance(Phase.REPOINTING, steps);
+        }
+
+        assertThat(history()).hasSize(30);
+        assertThat(history().get(0).timeline()).isEmpty();
+        assertThat(history().get(29).timeline()).hasSize(92);
+        assertThat(m.machine.snapshot().length).isLessThan(MasterHistory.MAX_TIMELINE_CHARS + 150_000);
+        Machine other = new Machine();
+        other.machine.restore(m.machine.snapshot());
+        assertThat(other.machine.state().history().all()).isEqualTo(history());
+    }
+
+    @Test
+    void when_the_ack_state_is_outdated_or_a_reparent_is_demoting_then_it_is_not_recorded() {
+        enableAutomaticFailover();
+        assertThat(m.done(new Command.SetAckState("orders", cluster().revision().value() - 1, ACKS))
+                        .changed())
+                .isFalse();
+        assertThat(setAcks(ACKS)).isTrue();
+        assertThat(cluster().semiSync().servers()).containsExactly(DB1);
+
+        begin(false);
+        assertThat(setAcks(AckState.NONE)).isFalse();
+        assertThat(cluster().acks()).isEqualTo(ACKS);
+    }
+
+    @Test
+    void when_a_server_is_removed_then_the_ack_state_drops_it() {
+        enableAutomaticFailover();
+        setAcks(ACKS);
+
+        m.done(m.configure(
+                "orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, HostPort.parse("db3:3306")))));
+
+        assertThat(cluster().acks()).isEqualTo(AckState.NONE);
+    }
+
+    @Test
+    void when_a_group_is_restored_then_no_reparent_runs_and_automatic_failover_is_paused_until_resume() {
+        enableAutomaticFailover();
+        setAcks(ACKS);
+        runUntil(Kind.MANUAL_FAILOVER, Phase.PROMOTING);
+
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7));
+
+        assertThat(reparent()).isNull();
+        assertThat(cluster().acks()).isEqualTo(AckState.NONE);
+        assertThat(m.machine.state().pausedUntil()).isEqualTo(ReplicatedState.INDEFINITELY);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Refused.class);
+        m.done(new Pause("", null, 0, 1, ""));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Done.class);
+    }
+
+    @Test
+    void when_a_restored_group_has_no_automatic_failover_then_it_is_not_paused() {
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7));
+
+        assertThat(m.machine.state().pausedUntil()).isZero();
     }
 
     @Test
@@ -69,10 +370,7 @@ class StateMachineReparentTest {
         assertThat(m.value("mysql/master/orders")).isEqualTo("db1:3306");
         long id = reparent().id();
 
-        assertThat(m.done(new EndReparent("orders", id, List.of(DB1))).changed())
-                .as("it is closing")
-                .isFalse();
-        assertThat(promote(id + 1, "db2:3306")).as("another move").isFalse();
+        assertThat(promote(id + 1, "db2:3306")).as("another reparent").isFalse();
         assertThat(promote(id, "db2:3306")).isTrue();
 
         assertThat(m.value("mysql/master/orders")).isEqualTo("db2:3306");
@@ -82,10 +380,10 @@ class StateMachineReparentTest {
                 .extracting(MasterChange::by)
                 .isEqualTo("alice");
         assertThat(promote(id, "db1:3306")).as("named already").isFalse();
-        assertThat(m.done(new EndReparent("orders", id, List.of(DB1))).changed())
-                .isTrue();
+        advance(Phase.REPOINTING);
+        m.done(new AdvanceReparent("orders", id, Phase.DONE, List.of(DB1), List.of()));
         assertThat(reparent().phase()).isEqualTo(Phase.DONE);
-        assertThat(reparent().unrepointed()).containsExactly(DB1);
+        assertThat(reparent().errantServers()).containsExactly(DB1);
     }
 
     @Test
@@ -162,7 +460,8 @@ class StateMachineReparentTest {
         assertThat(cluster().restrictions().cooldownUntil())
                 .as("the same master again")
                 .isZero();
-        m.done(new EndReparent("orders", reparent().id(), List.of()));
+        advance(Phase.REPOINTING);
+        advance(Phase.DONE);
 
         m.done(new BeginReparent("orders", cluster().revision().value(), reparent(Kind.AUTOMATIC_FAILOVER), 5));
         promote(reparent().id(), "db2:3306");

@@ -102,7 +102,8 @@ class StateMachineTest {
                         "because",
                         revision(2),
                         1234,
-                        ""));
+                        "",
+                        List.of()));
         assertThat(m.events)
                 .containsExactly("changed mysql/master/orders 1", "changed mysql/master/orders 2", "masterChanged 2");
     }

@@ -84,8 +84,12 @@ abstract class ClientCommand extends CliCommand {
 
     /** A client for these nodes, with the timeout of {@code --timeout}. */
     ApiClient api(List<Endpoint> nodes) {
+        return api(nodes, timeoutOr(DEFAULT_TIMEOUT));
+    }
+
+    Duration timeoutOr(Duration fallback) {
         String given = givenTimeout();
-        return api(nodes, given == null ? DEFAULT_TIMEOUT : parseTimeout(given));
+        return given == null ? fallback : parseTimeout(given);
     }
 
     /** The value of {@code --timeout}; null when it is not given. */

@@ -42,17 +42,24 @@ final class ClusterCommand {
             noteAge(clusters);
             if (!printedAsJson(clusters)) {
                 Table table = new Table(
-                        List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "STATE", "CONDITION"), "STATE");
+                        List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "READINESS", "STATE", "CONDITION"),
+                        "STATE");
                 clusters.forEach(cluster -> table.row(
                         cluster.path("alias").asText(),
                         cluster.path("master").asText(),
                         cluster.path("revision").asText(),
                         ClusterText.autoFailover(cluster.path("monitoring")),
+                        readiness(cluster.path("readiness")),
                         cluster.path("severity").asText(cluster.hasNonNull("monitoring") ? "unknown" : "unmonitored"),
                         condition(cluster)));
                 print(table);
             }
             return ExitCodes.DONE;
+        }
+
+        private static String readiness(JsonNode readiness) {
+            return ClusterText.suffix("ready: ", readiness.path("candidate"))
+                    + ClusterText.suffix("blocked: ", readiness.at("/blockers/0/name"));
         }
 
         private static String condition(JsonNode cluster) {

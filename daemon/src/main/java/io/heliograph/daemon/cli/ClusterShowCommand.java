@@ -1,5 +1,7 @@
 package io.heliograph.daemon.cli;
 
+import static io.heliograph.daemon.cli.ClusterText.suffix;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
@@ -14,7 +16,7 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph cluster show}. */
 @Command(
         name = "show",
-        description = "Show the master, settings, candidates and probe results of a cluster.",
+        description = "Show the master, settings, failover readiness, last timeline and probe results of a cluster.",
         footer = "heliograph cluster show orders")
 final class ClusterShowCommand extends ClientCommand {
 
@@ -46,14 +48,14 @@ final class ClusterShowCommand extends ClientCommand {
 
     private void printOperation(JsonNode topology) {
         JsonNode operation = topology.path("lastOperation");
-        String blocker = suffix(": ", topology.path("blocker"));
-        if (!operation.path("phase").asText("done").equals("done")) {
-            printLine(operation.path("kind").asText() + " running: "
+        if (operation.isObject()) {
+            String phase = operation.path("phase").asText();
+            boolean isDone = phase.equals("done");
+            printLine((isDone ? "last " : "running ") + operation.path("kind").asText() + ": "
                     + operation.path("from").asText() + " -> "
-                    + operation.path("to").asText() + ", "
-                    + operation.path("phase").asText() + blocker);
-        } else if (!blocker.isEmpty()) {
-            printLine("blocker" + blocker);
+                    + operation.path("to").asText() + (isDone ? "" : ", " + phase));
+            ClusterText.timeline(operation).forEach(this::printLine);
+            ClusterText.cost(operation).forEach(line -> printLine("  " + line));
         }
     }
 
@@ -69,9 +71,7 @@ final class ClusterShowCommand extends ClientCommand {
                 blocked.add("not a candidate: " + server.path("server").asText() + blocker);
             }
         }
-        String first = suffix("; first ", topology.path("candidate"));
-        printLine("candidates: " + (eligible.isEmpty() ? "none" : String.join(", ", eligible))
-                + (first.isEmpty() ? "" : first + suffix(", ", topology.path("candidateReason"))));
+        printLine("candidates: " + (eligible.isEmpty() ? "none" : String.join(", ", eligible)));
         blocked.forEach(this::printLine);
     }
 
@@ -91,11 +91,6 @@ final class ClusterShowCommand extends ClientCommand {
             }
         }
         print(table);
-    }
-
-    /** The separator and the text; empty if the text is missing, null or empty. */
-    private static String suffix(String separator, JsonNode text) {
-        return text.asText("").isEmpty() ? "" : separator + text.asText();
     }
 
     private static String since(long millis) {

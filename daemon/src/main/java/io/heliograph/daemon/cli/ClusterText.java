@@ -2,16 +2,23 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Formats the settings in the API's {@code Cluster} and {@code Topology} objects. */
+/** Formats the settings, readiness and timeline in the API's {@code Cluster} and {@code Topology} objects. */
 final class ClusterText {
+
+    private static final DateTimeFormatter STEP_TIME =
+            DateTimeFormatter.ofPattern("HH:mm:ss.SSSX").withZone(ZoneOffset.UTC);
 
     private ClusterText() {}
 
-    /** One {@code name: value} line per setting. Restrictions that are not set have no line. */
+    /** One {@code name: value} line per setting, then the readiness. Restrictions that are not set have no line. */
     static List<String> settings(JsonNode cluster) {
         JsonNode monitoring = cluster.path("monitoring");
         if (!monitoring.isObject()) {
@@ -44,11 +51,79 @@ final class ClusterText {
             lines.add(until("maintenance: " + maintenance.path("server").asText(), maintenance.path("until"))
                     + (reason.isEmpty() ? "" : " (" + reason + ")"));
         }
+        lines.addAll(readiness(cluster));
         return lines;
     }
 
+    /** What would happen if the master died now: a heading, then each warning or blocker. Empty if the node has not assessed it. */
+    static List<String> readiness(JsonNode parent) {
+        JsonNode readiness = parent.path("readiness");
+        if (!readiness.isObject()) {
+            return List.of();
+        }
+        List<String> lines = new ArrayList<>();
+        JsonNode loss = readiness.path("worstCaseLossMillis");
+        lines.add((readiness.path("automatic").asBoolean()
+                        ? "failover readiness: "
+                        : "failover readiness, if it were automatic: ")
+                + (readiness.path("ready").asBoolean()
+                        ? "ready; would promote " + readiness.path("candidate").asText()
+                                + suffix(", ", readiness.path("reason")) + "; worst-case data loss: "
+                                + (loss.asLong() == 0 ? "none" : seconds(loss))
+                        : "blocked"));
+        readiness.path("warnings").forEach(warning -> lines.add("  - warning: " + warning.asText()));
+        blockers(readiness).forEach(blocker -> lines.add("  - " + blocker));
+        return lines;
+    }
+
+    /** One line per blocker, with its name and its command. */
+    static List<String> blockers(JsonNode parent) {
+        return parent.path("blockers")
+                .valueStream()
+                .map(blocker -> blocker.path("name").asText() + ": "
+                        + blocker.path("message").asText() + suffix("; run ", blocker.path("command")))
+                .toList();
+    }
+
+    /** One line per step of a switchover or failover: the time of day in UTC, the type and the text. */
+    static List<String> timeline(JsonNode operation) {
+        return operation
+                .path("timeline")
+                .valueStream()
+                .map(step -> String.format(
+                        "  %s  %-16s  %s",
+                        STEP_TIME.format(Instant.parse(step.path("time").asText())),
+                        step.path("type").asText(),
+                        step.path("text").asText()))
+                .toList();
+    }
+
+    /** How long writes stopped, and what was lost; a line each, if known. */
+    static List<String> cost(JsonNode operation) {
+        List<String> lines = new ArrayList<>();
+        if (operation.hasNonNull("outageMillis")) {
+            lines.add("writes stopped for " + seconds(operation.path("outageMillis")));
+        }
+        if (operation.hasNonNull("dataLoss")) {
+            lines.add("data loss: " + operation.path("dataLoss").asText());
+        }
+        return lines;
+    }
+
+    private static String seconds(JsonNode millis) {
+        return String.format(Locale.ROOT, "%.1f s", millis.asLong() / 1000.0);
+    }
+
+    /** The separator and the text; empty if the text is missing, null or empty. */
+    static String suffix(String separator, JsonNode text) {
+        return text.asText("").isEmpty() ? "" : separator + text.asText();
+    }
+
     private static String until(String state, JsonNode time) {
-        return time.isTextual() ? state + " until " + time.asText() : "";
+        // the pause of a restored group does not expire
+        return time.asText().startsWith("9999")
+                ? state + " since the group was restored"
+                : time.isTextual() ? state + " until " + time.asText() : "";
     }
 
     private static void addList(List<String> lines, String label, JsonNode servers) {

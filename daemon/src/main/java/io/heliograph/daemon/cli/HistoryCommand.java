@@ -13,8 +13,11 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph history}. */
 @Command(
         name = "history",
-        description = "List the latest changes of master, newest first.",
-        footer = "heliograph history orders --limit 5")
+        description = {
+            "List the latest changes of master, newest first.",
+            "With --verbose, show the timeline of each switchover and failover."
+        },
+        footer = {"heliograph history orders --limit 5", "heliograph history orders --verbose"})
 final class HistoryCommand extends ClientCommand {
 
     @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")
@@ -46,7 +49,15 @@ final class HistoryCommand extends ClientCommand {
                     change.path("to").asText(),
                     change.path("by").asText(),
                     change.path("reason").asText()));
-            print(table);
+            List<String> lines = table.lines(console().usesColours());
+            for (int row = 0; row < lines.size(); row++) {
+                out().println(lines.get(row));
+                if (verbose) {
+                    // the first line is the heading
+                    ClusterText.timeline(found.path(row - 1)).forEach(this::printLine);
+                    ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));
+                }
+            }
         }
         return ExitCodes.DONE;
     }

@@ -2,12 +2,14 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -17,7 +19,9 @@ import picocli.CommandLine.Parameters;
 abstract class ReparentCommand extends ClientCommand {
 
     /** Longer than the server waits for the promotion. */
-    private static final Duration REPARENT_TIMEOUT = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     @Parameters(paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
@@ -58,29 +62,57 @@ abstract class ReparentCommand extends ClientCommand {
                 .put("candidate", candidate)
                 .flag("dryRun", isDryRun)
                 .put("reason", reason);
-        String timeout = givenTimeout();
-        try (Progress progress = progress(operation() + " of " + alias)) {
-            return api(timeout == null ? REPARENT_TIMEOUT : parseTimeout(timeout))
-                    .call(
-                            "POST",
-                            ClusterCommand.path(alias) + "/" + operation(),
-                            addOverrides(body).text());
+        ApiClient api = api(timeoutOr(TIMEOUT));
+        Progress progress = progress(operation() + " of " + alias);
+        // with JSON output, standard error is JSON too
+        boolean showsSteps = !isDryRun && !isJson();
+        Consumer<JsonNode> report = operation ->
+                (showsSteps ? ClusterText.timeline(operation) : List.<String>of()).forEach(progress::report);
+        Thread follower = new Thread(() -> follow(report), "timeline");
+        follower.setDaemon(true);
+        try {
+            if (showsSteps) {
+                follower.start();
+            }
+            JsonNode response = api.call(
+                    "POST",
+                    ClusterCommand.path(alias) + "/" + operation(),
+                    addOverrides(body).text());
+            report.accept(response);
+            return response;
         } catch (CliException e) {
             ObjectNode problem = e.response();
-            throw problem == null || problem.path("blockers").isEmpty()
-                    ? e
-                    : new CliException(e.exitCode(), blocked(problem), problem);
+            if (problem == null) {
+                throw e;
+            }
+            report.accept(problem);
+            throw problem.path("blockers").isEmpty() ? e : new CliException(e.exitCode(), blocked(problem), problem);
+        } finally {
+            follower.interrupt();
+            progress.close();
+        }
+    }
+
+    /** Polls the cluster, and reports the operation that begins after the first poll, until interrupted. */
+    private void follow(Consumer<JsonNode> report) {
+        try {
+            ApiClient api = api();
+            JsonNode previous = api.get(ClusterCommand.path(alias)).at("/lastOperation/id");
+            while (true) {
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
+                JsonNode operation = api.get(ClusterCommand.path(alias)).path("lastOperation");
+                if (!operation.path("id").equals(previous)) {
+                    report.accept(operation);
+                }
+            }
+        } catch (CliException | InterruptedException e) {
+            // the response has the whole timeline
         }
     }
 
     /** A heading, and one line per blocker. */
     final String blocked(JsonNode plan) {
-        List<String> blockers = new ArrayList<>();
-        for (JsonNode blocker : plan.path("blockers")) {
-            blockers.add(blocker.path("name").asText() + ": "
-                    + blocker.path("message").asText());
-        }
-        return CliException.list(operation() + " of " + alias + " is blocked", blockers);
+        return CliException.list(operation() + " of " + alias + " is blocked", ClusterText.blockers(plan));
     }
 
     final void print(JsonNode response, boolean isDryRun) {
@@ -92,12 +124,20 @@ abstract class ReparentCommand extends ClientCommand {
             withOptionNames(blocked(response)).lines().forEach(this::printLine);
         }
         long lost = response.path("lostTransactions").asLong();
-        if (lost > 0) {
+        if (lost > 0 && !response.hasNonNull("dataLoss")) {
             printLine("at least " + lost + " transactions exist only on the dead master and "
                     + (isDryRun ? "would be lost" : "are lost"));
         }
         if (!isDryRun && !response.path("reason").asText("").isEmpty()) {
-            printLine("reason: " + response.path("reason").asText()); // also describes the lost writes
+            // the reason of a failover ends with its data loss, which has its own line
+            printLine("reason: "
+                    + response.path("reason")
+                            .asText()
+                            .replace(ClusterText.suffix("; ", response.path("dataLoss")), ""));
+        }
+        ClusterText.cost(response).forEach(this::printLine);
+        if (dryRun) {
+            ClusterText.readiness(response).forEach(this::printLine);
         }
         printWarnings(response);
     }

@@ -195,13 +195,18 @@ final class SnapshotCommand {
                     .put("clusters", report.clusters())
                     .put("keys", report.keys())
                     .put("index", report.index())
-                    .put("before", report.before());
+                    .put("before", report.before())
+                    .put("paused", report.isPaused());
             if (printedAsJson(shown)) {
                 return;
             }
             printLine("node " + node + " is the only member of a new group, epoch " + report.epoch());
             printLine("restored " + report.clusters() + " clusters and " + report.keys() + " keys, as of index "
                     + report.index());
+            if (report.isPaused()) {
+                printLine(
+                        "automatic failover is paused, and no switchover or failover is resumed, because masters may have changed since; check them with heliograph cluster list, then run heliograph resume");
+            }
             if (!report.before().isEmpty()) {
                 printLine("the old log is kept in " + report.before());
             }

@@ -50,8 +50,7 @@ abstract class WriteCommand extends ClientCommand {
                     .body());
             return ExitCodes.DONE;
         }
-        String given = givenTimeout();
-        Duration limit = given == null ? DEFAULT_DELIVERY_TIMEOUT : parseTimeout(given);
+        Duration limit = timeoutOr(DEFAULT_DELIVERY_TIMEOUT);
         Map<String, String> all = new LinkedHashMap<>(query);
         all.put("wait", wait.name());
         all.put("timeout", Durations.text(limit));

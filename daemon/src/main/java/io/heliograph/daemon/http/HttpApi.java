@@ -3,11 +3,13 @@ package io.heliograph.daemon.http;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.orchestrator.OrchestratorClustersApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorInstancesApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorRaftApi;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.v1.AbortApi;
 import io.heliograph.daemon.http.v1.ClustersApi;
 import io.heliograph.daemon.http.v1.EntriesApi;
 import io.heliograph.daemon.http.v1.EpochApi;
@@ -32,8 +34,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.topology.Topology;
 import java.time.InstantSource;
 
 /** Registers the handlers of all HTTP paths. */
@@ -54,7 +54,6 @@ public final class HttpApi {
             Metrics metrics,
             Reload reload,
             Topology topology,
-            ReparentExecutor moves,
             KnownTokens tokens) {
         NodesApi nodes = new NodesApi(node);
         WriteHandler writes = new WriteHandler(node, server.threads());
@@ -63,17 +62,18 @@ public final class HttpApi {
 
         Router router = new Router();
         nodes.addTo(router);
-        StatusApi status = new StatusApi(node, nodes, topology.monitor());
+        StatusApi status = new StatusApi(node, nodes, topology);
         status.addTo(router);
         new ClustersApi(node, service, writes, topology).addTo(router);
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        new SettingsApi(node, topology, moves, service, writes).addTo(router);
-        new TopologyApi(node, topology, moves, service, writes).addTo(router);
-        new ReparentApi(node, moves, writes).addTo(router);
+        new SettingsApi(node, topology, service, writes).addTo(router);
+        new TopologyApi(node, topology, service, writes).addTo(router);
+        new ReparentApi(node, topology, service, writes).addTo(router);
+        new AbortApi(node, topology, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
-        new PausesApi(node, service, writes, topology.monitor()).addTo(router);
+        new PausesApi(node, service, writes, topology).addTo(router);
         new HistoryApi(node).addTo(router);
         members.addTo(router);
         new EpochApi(node, epochs, service, writes).addTo(router);
@@ -84,7 +84,7 @@ public final class HttpApi {
         new ReloadApi(reload).addTo(router);
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members).addTo(router);
-        new OrchestratorClustersApi(node, service, writes, topology, moves).addTo(router);
+        new OrchestratorClustersApi(node, service, writes, topology).addTo(router);
         new OrchestratorInstancesApi(node, topology).addTo(router);
 
         Runnable endWaits = () -> {

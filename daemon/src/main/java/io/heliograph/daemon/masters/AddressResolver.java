@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,26 +57,25 @@ public final class AddressResolver implements AutoCloseable {
      *     or timed out
      */
     Map<String, Optional<ResolvedAddresses>> resolve(Collection<String> hosts, Duration timeout) {
-        Map<String, CompletableFuture<List<InetAddress>>> lookups = new LinkedHashMap<>();
-        hosts.forEach(host -> lookups.computeIfAbsent(host, name -> names.resolve(name, timeout)));
+        Map<String, CompletableFuture<Optional<ResolvedAddresses>>> lookups = new LinkedHashMap<>();
+        hosts.forEach(host -> lookups.computeIfAbsent(host, name -> lookUp(name, timeout)));
         Map<String, Optional<ResolvedAddresses>> resolved = new HashMap<>();
-        lookups.forEach((host, lookup) -> resolved.put(host, await(host, lookup)));
+        lookups.forEach((host, lookup) -> resolved.put(host, lookup.join()));
         return resolved;
     }
 
-    private static Optional<ResolvedAddresses> await(String host, CompletableFuture<List<InetAddress>> lookup) {
-        try {
-            return Optional.of(lowest(lookup.get()));
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof UnknownHostException) {
+    /** As {@link #resolve}, for one host and without blocking. Never fails. */
+    CompletableFuture<Optional<ResolvedAddresses>> lookUp(String host, Duration timeout) {
+        return names.resolve(host, timeout).handle((found, failure) -> {
+            if (failure == null) {
+                return Optional.of(lowest(found));
+            }
+            if (failure instanceof UnknownHostException || failure.getCause() instanceof UnknownHostException) {
                 return Optional.of(ResolvedAddresses.NONE);
             }
             LOG.warn("Cannot resolve {} in time", host);
             return Optional.empty();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return Optional.empty();
-        }
+        });
     }
 
     private static ResolvedAddresses lowest(List<InetAddress> addresses) {

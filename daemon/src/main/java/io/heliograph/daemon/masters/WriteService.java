@@ -9,12 +9,10 @@ import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginReparent;
-import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
-import io.heliograph.command.Command.EndReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -25,13 +23,10 @@ import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
-import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
@@ -60,7 +55,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -82,7 +79,7 @@ import org.slf4j.LoggerFactory;
  * group would fence it. A group restored from a snapshot always takes a new epoch, because another group may have been
  * restored from the same snapshot.
  *
- * <p>Threads: any. Every call blocks, for at most the request timeout and {@link #RESOLVE_TIMEOUT}.
+ * <p>Threads: any. Every call but {@link #commit} blocks, for at most the request timeout and {@link #RESOLVE_TIMEOUT}.
  */
 public final class WriteService {
 
@@ -325,7 +322,10 @@ public final class WriteService {
 
     /** Resolves hosts, and takes the last known addresses of those that cannot be resolved: DNS must not delay a failover. */
     private Addresses resolve(List<String> hosts) {
-        Map<String, Optional<ResolvedAddresses>> lookups = resolver.resolve(hosts, RESOLVE_TIMEOUT);
+        return withLastKnown(resolver.resolve(hosts, RESOLVE_TIMEOUT));
+    }
+
+    private Addresses withLastKnown(Map<String, Optional<ResolvedAddresses>> lookups) {
         Map<String, ResolvedAddresses> addresses = new HashMap<>();
         lookups.forEach((host, found) -> addresses.put(host, found.orElse(ResolvedAddresses.NONE)));
         if (addresses.values().stream().noneMatch(found -> found.ipv4().isEmpty())) {
@@ -534,24 +534,6 @@ public final class WriteService {
                 cluster.alias(), cluster.master().address(), cluster.settings().orElse(null), next));
     }
 
-    /** As {@link SetKnown}. */
-    public WriteOutcome setKnown(String alias, long revision, List<KnownServer> known) {
-        return append(new SetKnown(alias, revision, known));
-    }
-
-    /** As {@link BlankMaster}. */
-    public WriteOutcome blank(String alias, long revision) {
-        return append(new BlankMaster(alias, revision, clock.millis()));
-    }
-
-    /** As {@link SetDetectedMaster}. */
-    public WriteOutcome publishDetected(String alias, HostPort master, long revision, String reason) {
-        Addresses addresses = resolve(List.of(master.host()));
-        SetMaster command =
-                new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
-        return addresses.warn(append(new SetDetectedMaster(command, revision)));
-    }
-
     /**
      * As {@link BeginReparent}.
      *
@@ -567,9 +549,10 @@ public final class WriteService {
         return append(new Acknowledge(alias, server));
     }
 
-    /** As {@link SuspendFailover}. */
-    public WriteOutcome suspendFailover(String alias) {
-        return append(new SuspendFailover(alias));
+    /** As {@link Command.AbortReparent}. */
+    public WriteOutcome abortReparent(String alias, String by) {
+        Command command = new Command.AbortReparent(alias, clock.millis());
+        return append(by.isEmpty() ? command : new Attributed(by, command));
     }
 
     /**
@@ -584,17 +567,41 @@ public final class WriteService {
         return append(new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now, reason));
     }
 
-    /** As {@link PromoteMaster}. */
-    public WriteOutcome promoteMaster(String alias, long reparent, HostPort master, String reason) {
-        Addresses addresses = resolve(List.of(master.host()));
-        SetMaster command =
-                new SetMaster(alias, prefix, addresses.master(master), null, false, reason, clock.millis(), 0);
-        return addresses.warn(append(new PromoteMaster(reparent, command)));
+    /**
+     * Appends a command of the controller, without holding a thread while it waits for DNS or for the quorum. If the command publishes a
+     * master, the key prefix and the IP addresses are filled in first.
+     *
+     * @param executor runs the checks before the append, which block only in a new or restored group, and during an upgrade
+     */
+    public CompletableFuture<WriteOutcome> commit(Command command, Executor executor) {
+        if (command instanceof PromoteMaster promote) {
+            return commitResolved(
+                    promote.command(), set -> new PromoteMaster(promote.reparent(), set, promote.steps()), executor);
+        }
+        return command instanceof SetDetectedMaster detected
+                ? commitResolved(detected.command(), set -> new SetDetectedMaster(set, detected.revision()), executor)
+                : CompletableFuture.completedFuture(command).thenComposeAsync(this::startAppend, executor);
     }
 
-    /** As {@link EndReparent}. */
-    public WriteOutcome endReparent(String alias, long reparent, List<HostPort> errantServers) {
-        return append(new EndReparent(alias, reparent, errantServers));
+    private CompletableFuture<WriteOutcome> commitResolved(
+            SetMaster set, Function<SetMaster, Command> command, Executor executor) {
+        HostPort master = set.master().address();
+        return resolver.lookUp(master.host(), RESOLVE_TIMEOUT)
+                .thenComposeAsync(
+                        found -> {
+                            Addresses addresses = withLastKnown(Map.of(master.host(), found));
+                            SetMaster resolved = new SetMaster(
+                                    set.alias(),
+                                    prefix,
+                                    addresses.master(master),
+                                    null,
+                                    false,
+                                    set.reason(),
+                                    set.decidedAt(),
+                                    0);
+                            return startAppend(command.apply(resolved)).thenApply(addresses::warn);
+                        },
+                        executor);
     }
 
     /** Raises the epoch to at least this one and gives all write sets a revision of it. */
@@ -608,7 +615,15 @@ public final class WriteService {
     }
 
     private WriteOutcome append(Command command) {
-        return beginGroup().or(() -> checkLevel(command)).orElseGet(() -> appendNow(command));
+        return startAppend(command).join();
+    }
+
+    private CompletableFuture<WriteOutcome> startAppend(Command command) {
+        return beginGroup()
+                .or(() -> checkLevel(command))
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(
+                        () -> log.append(CommandCodec.encode(command), timeout).thenApply(this::outcomeOf));
     }
 
     /** Rejects a command that a member could not read: that member would stop. */
@@ -709,8 +724,10 @@ public final class WriteService {
     }
 
     private WriteOutcome appendNow(Command command) {
-        CommitOutcome outcome =
-                log.append(CommandCodec.encode(command), timeout).join();
+        return outcomeOf(log.append(CommandCodec.encode(command), timeout).join());
+    }
+
+    private WriteOutcome outcomeOf(CommitOutcome outcome) {
         if (outcome instanceof CommitOutcome.Committed committed) {
             CommandResult result = ResultCodec.decode(committed.result().bytes());
             if (result instanceof CommandResult.Done done) {

@@ -4,8 +4,9 @@ import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.TopologyMonitor.Status;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.raft.RaftStatus;
@@ -31,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
@@ -74,7 +76,11 @@ public final class Metrics implements DeliveryMetrics {
     private final MultiGauge conditions = MultiGauge.builder("heliograph.topology.condition")
             .description("1 for each monitored cluster with a condition")
             .register(registry);
-    private Supplier<Map<String, Status>> topology = Map::of;
+    private final MultiGauge readiness = MultiGauge.builder("heliograph.failover.ready")
+            .description("1 if the cluster would fail over now, 0 if that is blocked")
+            .register(registry);
+    private Supplier<Map<String, ClusterStatus>> topology = Map::of;
+    private Predicate<String> isAutomatic = alias -> false;
     private final Map<MultiGauge, ToDoubleFunction<StoreStatus>> storeGauges = new LinkedHashMap<>();
     private Supplier<List<StoreStatus>> stores = List::of;
     private final long started = System.currentTimeMillis();
@@ -196,12 +202,15 @@ public final class Metrics implements DeliveryMetrics {
     }
 
     /**
-     * Adds the conditions of monitored clusters.
+     * Adds the conditions and the readiness of monitored clusters.
      *
-     * @param conditions by alias
+     * @param statuses by alias
+     * @param hasAutoFailover whether the cluster with this alias has automatic failover on, even if paused or suspended
      */
-    public synchronized void watchTopology(Supplier<Map<String, Status>> conditions) {
-        topology = conditions;
+    public synchronized void watchTopology(
+            Supplier<Map<String, ClusterStatus>> statuses, Predicate<String> hasAutoFailover) {
+        topology = statuses;
+        isAutomatic = hasAutoFailover;
     }
 
     /** Adds the metrics of all stores. Stores may be added and removed later. */
@@ -271,15 +280,23 @@ public final class Metrics implements DeliveryMetrics {
 
     private synchronized void updateTopology() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        List<MultiGauge.Row<?>> ready = new ArrayList<>();
         topology.get().forEach((alias, status) -> {
+            if (status.readiness() != null) {
+                Tags tags = Tags.of("cluster", alias, "auto", String.valueOf(isAutomatic.test(alias)));
+                ready.add(MultiGauge.Row.of(tags, status.readiness() instanceof Readiness.Ready ? 1 : 0));
+            }
             Condition condition = status.condition();
             Tags tags = Tags.of(
                     "cluster", alias,
                     "condition", condition.text(),
                     "severity", condition.severity().text());
-            rows.add(MultiGauge.Row.of(tags, 1));
+            if (condition != Condition.NONE) {
+                rows.add(MultiGauge.Row.of(tags, 1));
+            }
         });
         conditions.register(rows, true);
+        readiness.register(ready, true);
     }
 
     private synchronized void updateStores() {

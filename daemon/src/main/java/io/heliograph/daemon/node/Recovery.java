@@ -36,8 +36,9 @@ public final class Recovery {
      * @param clusters number of registered clusters
      * @param keys number of keys
      * @param before directory that keeps the old log, empty without one
+     * @param isPaused whether automatic failover is paused until the operator resumes it
      */
-    public record Report(long index, long epoch, int clusters, int keys, String before) {}
+    public record Report(long index, long epoch, int clusters, int keys, String before, boolean isPaused) {}
 
     /**
      * Content of a saved snapshot.
@@ -158,8 +159,10 @@ public final class Recovery {
             long epoch = machine.state().epoch() + 1;
             OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
             String before = replace(dataDir, raft, created);
+            machine.restore(state);
             ReplicatedState now = machine.state();
-            return new Report(found.index(), epoch, now.clusters().all().size(), keys(now), before);
+            boolean isPaused = now.pausedUntil() == ReplicatedState.INDEFINITELY;
+            return new Report(found.index(), epoch, now.clusters().all().size(), keys(now), before, isPaused);
         } catch (CorruptLogException e) {
             throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
         } catch (IOException | SnapshotException | IllegalStateException e) {

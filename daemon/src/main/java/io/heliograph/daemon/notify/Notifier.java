@@ -2,10 +2,10 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
-import io.heliograph.daemon.topology.Condition.Severity;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.ReplicatedLog;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.notify;
 
-import io.heliograph.daemon.topology.Condition.Severity;
-import io.heliograph.daemon.topology.TopologyMonitor.Status;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.util.HashMap;
@@ -43,7 +43,7 @@ public final class Problems {
     public record Problem(String condition, Severity severity, String message, String command) {}
 
     private final ReplicatedLog log;
-    private final Supplier<Map<String, Status>> clusters;
+    private final Supplier<Map<String, ClusterStatus>> clusters;
     private final Supplier<Map<Subject, Problem>> nodes;
     private volatile Map<Subject, Problem> ofNodes = Map.of();
 
@@ -51,7 +51,8 @@ public final class Problems {
      * @param clusters those with a condition, by alias
      * @param nodes queries all nodes, which can take seconds
      */
-    public Problems(ReplicatedLog log, Supplier<Map<String, Status>> clusters, Supplier<Map<Subject, Problem>> nodes) {
+    public Problems(
+            ReplicatedLog log, Supplier<Map<String, ClusterStatus>> clusters, Supplier<Map<Subject, Problem>> nodes) {
         this.log = log;
         this.clusters = clusters;
         this.nodes = nodes;
@@ -80,7 +81,7 @@ public final class Problems {
                                 status.condition().text(),
                                 status.condition().severity(),
                                 status.message(),
-                                status.command(alias))));
+                                status.command())));
         return all;
     }
 }

@@ -89,7 +89,7 @@ export function actions(refresh) {
       } catch (e) {
         plan = { blockers: [{ message: e.message }] };
       }
-      const blockers = plan.blockers.map((blocker) => blocker.message + (blocker.name ? " (" + blocker.name + ")" : ""));
+      const blockers = plan.blockers.map((blocker) => blocker.message + (blocker.command ? "; run " + blocker.command : "") + (blocker.name ? " (" + blocker.name + ")" : ""));
       const loss = plan.lostTransactions > 0 ? "At least " + plan.lostTransactions + " transactions exist only on the old master, and will be lost. " : "As of the last probe, " + plan.to + " has all transactions of the old master. ";
       openDialog({
         title: (isFailover ? "Failover of " : "Switchover of ") + topology.alias,

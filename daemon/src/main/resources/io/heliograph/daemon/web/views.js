@@ -242,8 +242,23 @@ function failoverState({ autoFailover, suspended, pausedUntil, cooldownUntil, ma
   if (suspended || !autoFailover) {
     return "automatic failover: " + (suspended ? "suspended" : "off");
   }
-  const until = pausedUntil ? ", paused until " + new Date(pausedUntil).toLocaleString() : cooldownUntil ? ", in cooldown until " + new Date(cooldownUntil).toLocaleString() : "";
+  // the pause of a restored group does not expire
+  const until = pausedUntil ? ", paused " + (pausedUntil.startsWith("9999") ? "since the group was restored" : "until " + new Date(pausedUntil).toLocaleString()) : cooldownUntil ? ", in cooldown until " + new Date(cooldownUntil).toLocaleString() : "";
   return "automatic failover: on" + until + (maxDataLoss ? ", maximum data loss " + maxDataLoss : "");
+}
+
+// What would happen if the master died now.
+function readinessLines(readiness) {
+  if (!readiness) {
+    return [];
+  }
+  const line = (text, isProblem) => el("p", { class: "why", "data-readiness": readiness.ready ? "ready" : "blocked" }, isProblem && readiness.automatic ? mark(MARKS.warning) : null, " " + text);
+  const subject = readiness.automatic ? "Automatic failover " : "If it were on, automatic failover ";
+  if (!readiness.ready) {
+    return readiness.blockers.map((blocker) => line(subject + (readiness.automatic ? "is" : "would be") + " blocked: " + blocker.message + (blocker.command ? ". Run: " + blocker.command : ""), true));
+  }
+  const loss = readiness.worstCaseLossMillis ? seconds(readiness.worstCaseLossMillis / 1000) : "none";
+  return [line(subject + "would promote " + readiness.candidate + (readiness.reason ? ", " + readiness.reason : "") + "; worst-case data loss: " + loss), ...readiness.warnings.map((warning) => line(warning, true))];
 }
 
 // The replication tree of a cluster.
@@ -256,6 +271,7 @@ export function tree(alias, topology, actions) {
     { class: "card tree", "data-tree": alias },
     el("div", { class: "card-head" }, el("h3", {}, alias), el("span", { class: "role" }, failoverState(topology.monitoring))),
     ...problem,
+    ...readinessLines(topology.readiness),
     master.dataCentre ? el("p", { class: "data-centre" }, master.dataCentre) : null,
     serverLine(master, topology, actions),
     ...below(topology.master, topology, actions, [topology.master])

@@ -123,21 +123,21 @@ class ClusterCommandsTest {
         server.respond(200, json("[{'alias':'c','master':'db3:1','revision':3}]"));
         run("cluster list")
                 .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE        CONDITION",
-                        "c      db3:1   3         off            unmonitored");
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS  STATE        CONDITION",
+                        "c      db3:1   3         off                       unmonitored");
         server.respond(
                 200,
                 json(
                         """
                 [{'alias':'a','master':'db1:1','revision':1,'severity':'critical','condition':'dead-master','message':'no response',
-                  'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
-                 {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine',%s}]"""
+                  'readiness':{'blockers':[{'name':'cooldown'}]},'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
+                 {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine','readiness':{'candidate':'db4:1'},%s}]"""
                                 .formatted(MONITORING)));
         run("cluster list")
                 .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  STATE     CONDITION",
-                        "a      db1:1   1         cooldown       critical  dead-master: no response; keys are empty",
-                        "b      db2:1   2         on             ok");
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS          STATE     CONDITION",
+                        "a      db1:1   1         cooldown       blocked: cooldown  critical  dead-master: no response; keys are empty",
+                        "b      db2:1   2         on             ready: db4:1       ok");
     }
 
     @Test
@@ -146,11 +146,14 @@ class ClusterCommandsTest {
                 200,
                 json(
                         """
-                {'master':'db1:1','message':'healthy','candidate':'db2:1','candidateReason':'preferred','blocker':'db2:1 lags',
-                 'lastOperation':{'kind':'switchover','from':'db1:1','to':'db2:1','phase':'demoting'},
-                 'monitoring':{'kind':'mysql','servers':['db2:1','db3:1'],'autoFailover':true,'pausedUntil':'T1','cooldownUntil':'T2',
+                {'master':'db1:1','message':'healthy',
+                 'readiness':{'automatic':true,'blockers':[{'name':'paused','message':'it is paused','command':'heliograph resume'}]},
+                 'lastOperation':{'kind':'switchover','from':'db1:1','to':'db2:1','phase':'demoting',
+                  'timeline':[{'time':'2026-01-01T10:00:00.250Z','type':'blocked','text':'db2:1 lags'}]},
+                 'monitoring':{'kind':'mysql','servers':['db2:1','db3:1'],'autoFailover':true,'pausedUntil':'9999-12-31T00:00:00Z',
+                  'cooldownUntil':'2026-01-01T11:00:00Z',
                   'maxDataLoss':'5s','prefer':['db2:1'],'noPromote':['db3:1'],'sameDcOnly':true,
-                  'maintenance':[{'server':'db3:1','until':'T3','reason':'patch'}]},
+                  'maintenance':[{'server':'db3:1','until':'2026-01-01T12:00:00Z','reason':'patch'}]},
                  'servers':[
                   {'server':'db2:1','eligible':true,'blocker':null,'probes':{'dc1':{'state':'reachable','source':'db1:1','receiving':true}}},
                   {'server':'db3:1','eligible':false,'blocker':'is down','probes':{'dc1':{'state':'not_probed'}}}]}"""));
@@ -158,18 +161,42 @@ class ClusterCommandsTest {
                 .expectDone(
                         "master db1:1: healthy",
                         "monitoring: db2:1, db3:1 (mysql)",
-                        "automatic failover: on, paused until T1, in cooldown until T2",
+                        "automatic failover: on, paused since the group was restored, in cooldown until 2026-01-01T11:00:00Z",
                         "maximum data loss: 5s",
                         "preferred candidates: db2:1",
                         "never promoted: db3:1",
                         "same data centre only: on",
-                        "maintenance: db3:1 until T3 (patch)",
-                        "switchover running: db1:1 -> db2:1, demoting: db2:1 lags",
-                        "candidates: db2:1; first db2:1, preferred",
+                        "maintenance: db3:1 until 2026-01-01T12:00:00Z (patch)",
+                        "failover readiness: blocked",
+                        "  - paused: it is paused; run heliograph resume",
+                        "running switchover: db1:1 -> db2:1, demoting",
+                        "  10:00:00.250Z  blocked           db2:1 lags",
+                        "candidates: db2:1",
                         "not a candidate: db3:1 is down",
                         "SERVER  NODE  ROLE        SINCE  SOURCE            NOTE",
                         "db2:1   dc1   read-only   0 s    db1:1, connected",
                         "db3:1   dc1   not probed  0 s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster show a",
+                "pause a --for 1h",
+                "acknowledge a",
+                "failover a --dry-run",
+                "switchover a --dry-run"
+            })
+    void when_automatic_failover_is_off_then_the_readiness_says_what_would_happen(String command) {
+        String readiness =
+                "'readiness':{'automatic':false,'ready':true,'candidate':'db2:1','reason':'preferred','worstCaseLossMillis':5000,'warnings':['no fencing']},"
+                        + MONITORING;
+        server.respond(200, json("{'cluster':{" + readiness + "}," + readiness + "}"));
+
+        assertThat(run(command).out().lines())
+                .containsSequence(
+                        "failover readiness, if it were automatic: ready; would promote db2:1, preferred; worst-case data loss: 5.0 s",
+                        "  - warning: no fencing");
     }
 
     @Test

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 
 /** Sends the same response to every request and records the requests, except liveness checks, which always succeed. */
 public final class FakeServer implements AutoCloseable {
@@ -23,6 +25,8 @@ public final class FakeServer implements AutoCloseable {
     final List<String> authorizations = new CopyOnWriteArrayList<>();
 
     private final Map<String, String> responses = new ConcurrentHashMap<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private volatile Runnable beforePost = () -> {};
     private volatile int status = 200;
     private volatile String body = "{}";
 
@@ -34,6 +38,7 @@ public final class FakeServer implements AutoCloseable {
         this.server = server;
         this.scheme = scheme;
         server.createContext("/", this::handle);
+        server.setExecutor(threads);
         server.start();
     }
 
@@ -61,6 +66,11 @@ public final class FakeServer implements AutoCloseable {
         return this;
     }
 
+    /** Delays the response to a POST until this has run; other requests are served meanwhile. */
+    void beforePost(Runnable action) {
+        beforePost = action;
+    }
+
     public String url() {
         return scheme + "://127.0.0.1:" + server.getAddress().getPort();
     }
@@ -76,6 +86,9 @@ public final class FakeServer implements AutoCloseable {
         authorizations.add(String.valueOf(exchange.getRequestHeaders()
                 .getOrDefault("Authorization", List.of(""))
                 .get(0)));
+        if (exchange.getRequestMethod().equals("POST")) {
+            beforePost.run();
+        }
         String atPath = responses.get(exchange.getRequestURI().getPath());
         if (status == 0 && atPath == null) {
             exchange.close();
@@ -90,5 +103,6 @@ public final class FakeServer implements AutoCloseable {
     @Override
     public void close() {
         server.stop(0);
+        threads.shutdownNow();
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import org.junit.jupiter.api.AfterEach;
@@ -18,6 +19,10 @@ class ReparentCommandTest {
             """
             {'detail':'2 blockers','from':'db1:1','to':null,'blockers':[
              {'name':'replica-lagging','message':'db2:1 lags','ignorable':true},{'name':'no-gtid','message':'db3:1 has none','ignorable':false}]}""");
+
+    private static final String TIMELINE =
+            "'outageMillis':420,'dataLoss':'3 transactions','timeline':[{'time':'2026-01-01T10:00:00Z','type':'promoted','text':'db2:1'}]";
+    private static final String STEP = "  10:00:00.000Z  promoted          db2:1";
 
     private FakeServer server;
 
@@ -51,6 +56,7 @@ class ReparentCommandTest {
         run("failover a --yes --force").expectDone("failover of a completed: db1:1 -> db2:1", "reason: why");
         run("failover a --dry-run").expectDone("failover of a is possible: db1:1 -> db2:1");
         assertThat(server.requests)
+                .filteredOn(request -> request.startsWith("POST"))
                 .containsExactly(
                         json("POST /v1/clusters/a/switchover {'candidate':'db2:1','reason':'why','ignore':['x','y']}"),
                         json("POST /v1/clusters/a/failover {'force':true}"),
@@ -79,6 +85,72 @@ class ReparentCommandTest {
     }
 
     @Test
+    void when_the_operation_has_a_timeline_then_its_steps_are_on_standard_error_and_its_cost_on_standard_output() {
+        server.respond(200, json("{'from':'db1:1','to':'db2:1','blockers':[],'lostTransactions':2," + TIMELINE + "}"));
+
+        Run run = run("failover a --yes");
+
+        assertThat(run.out().lines())
+                .containsExactly(
+                        "failover of a completed: db1:1 -> db2:1",
+                        "writes stopped for 0.4 s",
+                        "data loss: 3 transactions");
+        assertThat(run.err().lines()).containsExactly(STEP);
+        assertThat(run("failover a --yes -o json").err()).isEmpty();
+    }
+
+    @Test
+    void when_the_response_is_slow_then_the_steps_of_the_new_operation_are_printed_before_it() {
+        server.respondAt(
+                "/v1/clusters/a", json("{'lastOperation':{'id':1," + TIMELINE.replace("db2", "earlier") + "}}"));
+        server.respond(200, READY).beforePost(() -> {
+            await().until(() -> polls() >= 2);
+            server.respondAt("/v1/clusters/a", json("{'lastOperation':{'id':2," + TIMELINE + "}}"));
+            long seen = polls();
+            await().until(() -> polls() >= seen + 3);
+        });
+
+        assertThat(run("switchover a").err().lines()).containsExactly(STEP);
+    }
+
+    private long polls() {
+        return server.requests.stream().filter("GET /v1/clusters/a"::equals).count();
+    }
+
+    @Test
+    void when_the_history_is_verbose_then_each_entry_is_followed_by_its_timeline() {
+        server.respond(
+                200, json("[{'cluster':'a','kind':'failover'," + TIMELINE + "},{'cluster':'a','kind':'published'}]"));
+
+        assertThat(run("history a --verbose").out())
+                .containsSubsequence("failover", STEP, "writes stopped for 0.4 s", "data loss", "published");
+        assertThat(run("history a").out().lines()).hasSize(3);
+    }
+
+    @Test
+    void when_an_operation_is_aborted_then_each_server_and_the_next_step_are_printed() {
+        server.respond(
+                200,
+                json(
+                        """
+{'aborted':true,'lastOperation':{'kind':'failover'},'master':'db1:1','blank':true,'cooldownBegan':true,
+ 'cooldownUntil':'2026-01-01T11:00:00Z','nextStep':'start db1:1','servers':[{'server':'db1:1','state':'unreachable','note':'refused'},
+ {'server':'db2:1','state':'reachable','source':'db1:1'},{'server':'db3:1','state':'reachable','source':'db1:1','applying':true}]}"""));
+
+        run("abort a")
+                .expectDone(
+                        "failover of a aborted",
+                        "master db1:1; the keys are empty",
+                        "automatic failover is now in cooldown until 2026-01-01T11:00:00Z; end it with heliograph acknowledge a",
+                        "SERVER  ROLE         SOURCE  REPLICATION   NOTE",
+                        "db1:1   unreachable                        refused",
+                        "db2:1   read-only    db1:1   stopped",
+                        "db3:1   read-only    db1:1   applier only",
+                        "next: start db1:1");
+        assertThat(server.requests).containsExactly("POST /v1/clusters/a/abort");
+    }
+
+    @Test
     void when_there_is_no_terminal_then_a_failover_needs_yes_even_if_the_input_confirms() {
         Run.typing("y\n", false, "failover", "a", "-e", server.url()).expectFailure(ExitCodes.USAGE, "--yes");
         assertThat(server.requests).isEmpty();
@@ -91,6 +163,7 @@ class ReparentCommandTest {
                 .containsSubsequence(
                         "3 transactions", "would be lost", "Promote db2:1? [y/N]", "completed", "are lost");
         assertThat(server.requests)
+                .filteredOn(request -> request.startsWith("POST"))
                 .containsExactly(
                         json("POST /v1/clusters/a/failover {'dryRun':true}"),
                         json("POST /v1/clusters/a/failover {'candidate':'db2:1'}"));

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http;
 
 import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Monitoring;
@@ -11,6 +12,10 @@ import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.Member;
 import io.heliograph.daemon.config.Reload;
+import io.heliograph.daemon.db.client.DatabaseLogin;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DriftSettings;
 import io.heliograph.daemon.delivery.StoreEpochs;
@@ -18,20 +23,17 @@ import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
+import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FakeResolver;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.topology.NamedServers;
-import io.heliograph.daemon.topology.Topology;
-import io.heliograph.db.DatabaseLogin;
-import io.heliograph.db.DatabaseProbe;
-import io.heliograph.db.Logins;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Owner;
 import io.heliograph.net.HostPort;
@@ -41,7 +43,6 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -62,8 +63,7 @@ public final class TestNode implements AutoCloseable {
     public final WriteService masters;
     public final Client client;
     private final ApiServer server;
-    private final Topology topology;
-    private final ReparentExecutor moves;
+    public final Topology topology;
     private final int port;
     private final AddressResolver resolver = FakeResolver.create();
     public volatile Tokens tokensFile = Tokens.NONE;
@@ -136,26 +136,19 @@ public final class TestNode implements AutoCloseable {
         metrics.watchRaft(log::status);
         metrics.watchStores(delivery::status);
         metrics.watchWaits(delivery::waits);
-        topology = Topology.create(
+        topology = new Topology(
                 log,
-                state.machine()::state,
+                state.machine(),
                 masters,
-                probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
+                new Topology.Settings(
+                        probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
+                        alias -> new ReplicationLogin("repl", "secret"),
+                        Duration.ofSeconds(1),
+                        Duration.ZERO,
+                        null),
                 new NamedServers(state.machine()::state),
-                Duration.ofSeconds(1),
-                Duration.ZERO,
-                false);
-        moves = new ReparentExecutor(
-                log,
-                state.machine()::state,
-                masters,
-                topology,
-                probe,
-                alias -> new ReparentExecutor.Login("repl", "secret"),
-                null,
-                cluster -> List.of(),
-                InstantSource.system());
-        HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, moves, tokens);
+                cluster -> List.of());
+        HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, tokens);
         delivery.start();
     }
 
@@ -171,12 +164,17 @@ public final class TestNode implements AutoCloseable {
                 .forEach(node -> node.log.becomeFollower(nodes[0].log.status().self()));
     }
 
+    /** Commits a command as the controller does. */
+    public WriteOutcome commit(Command command) {
+        return masters.commit(command, Runnable::run).join();
+    }
+
     public static TestNode alone() throws IOException {
         return new TestNode("dc1", Map.of("dc1", FreePorts.next()));
     }
 
     /** A node that can log in to MySQL and MariaDB servers, but runs no periodic probes. */
-    static TestNode withLogin(String id, Map<String, Integer> ports) throws IOException {
+    public static TestNode withLogin(String id, Map<String, Integer> ports) throws IOException {
         Logins logins = server -> new DatabaseLogin("helio", "any", null, false);
         DatabaseProbe probe = DatabaseProbe.mysql(logins, logins, Patience.seconds(1));
         return new TestNode(id, ports, Authenticator.open(), null, true, probe);
@@ -185,10 +183,7 @@ public final class TestNode implements AutoCloseable {
     /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
     public static TestNode monitoring() throws IOException {
         TestNode node = withLogin("dc1", Map.of("dc1", FreePorts.next()));
-        node.state.machine().onChange(node.topology::wake);
-        node.state.machine().onChange(node.moves::wake);
         node.topology.start();
-        node.moves.start();
         return node;
     }
 
@@ -246,7 +241,6 @@ public final class TestNode implements AutoCloseable {
 
     @Override
     public void close() {
-        moves.close();
         topology.close();
         log.close();
         server.close();

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.fsm.CommandResult.Reason;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -90,6 +96,25 @@ class WriteServiceTest {
                         Map.of("mysql/master/a", Revision.of(1, 2)),
                         List.of()));
         assertThat(ipv4()).isEqualTo("10.0.0.1");
+    }
+
+    @Test
+    void when_the_controller_publishes_a_master_then_no_thread_waits_for_its_address() {
+        masters.add("a", DB1, false);
+        RegisteredCluster cluster = state.machine().state().clusters().get("a").orElseThrow();
+        masters.configure(
+                cluster,
+                new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2), FailoverPolicy.NONE, Placement.NONE));
+        Command.SetMaster set = new Command.SetMaster("a", "unset", new Master(DB2, "", ""), null, false, "", 0, 0);
+        hangs = true;
+        address = "10.0.0.2";
+
+        CompletableFuture<WriteOutcome> outcome = masters.commit(
+                new Command.SetDetectedMaster(set, cluster.revision().value()), Runnable::run);
+        hanging.countDown();
+
+        assertThat(outcome.join()).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(ipv4()).isEqualTo("10.0.0.2");
     }
 
     @Test

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.TopologyMonitor.Status;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
@@ -52,13 +54,32 @@ class MetricsTest {
                 "",
                 new Revision(revision),
                 time.toEpochMilli(),
-                by);
+                by,
+                java.util.List.of());
+    }
+
+    @Test
+    void when_clusters_are_assessed_then_each_has_its_readiness_and_only_a_problem_is_a_condition() {
+        assertThat(scrape().lines().filter(line -> line.matches("heliograph_(failover_ready|topology_condition).*")))
+                .containsExactlyInAnyOrder(
+                        "heliograph_failover_ready{auto=\"true\",cluster=\"orders\"} 0.0",
+                        "heliograph_failover_ready{auto=\"false\",cluster=\"users\"} 1.0",
+                        "heliograph_topology_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
     }
 
     private static String scrape() {
         Metrics metrics = new Metrics();
+        Readiness blocked = new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.PAUSED, "")));
+        Readiness ready = new Readiness.Ready(HostPort.parse("db2:1"), "", 0, List.of());
         metrics.watchTopology(
-                () -> Map.of("orders", new Status(Condition.DEAD_MASTER, Instant.EPOCH, null, 0, "", "", "")));
+                () -> Map.of(
+                        "orders",
+                        new ClusterStatus(Condition.DEAD_MASTER, Instant.EPOCH, "", "", null, blocked),
+                        "users",
+                        new ClusterStatus(Condition.NONE, Instant.EPOCH, "", "", null, ready),
+                        "carts",
+                        ClusterStatus.INITIAL),
+                "orders"::equals);
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
         metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));

@@ -9,12 +9,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.fakes.FakeClock;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.Condition.Severity;
-import io.heliograph.daemon.topology.TopologyMonitor.Status;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -38,7 +38,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NotifierTest {
 
-    private static final Status DEAD = new Status(Condition.DEAD_MASTER, Instant.EPOCH, null, 0, "", "", "");
+    private static final ClusterStatus DEAD = new ClusterStatus(
+            Condition.DEAD_MASTER,
+            Instant.EPOCH,
+            Condition.DEAD_MASTER.description(),
+            "heliograph cluster show orders",
+            null,
+            null);
 
     private static final Problem DOWN = new Problem("down", Severity.WARNING, "is down: refused", "");
 
@@ -49,7 +55,7 @@ class NotifierTest {
     private final List<String> received = new ArrayList<>();
     private final List<Boolean> results = new ArrayList<>();
     private final List<ObjectNode> events = new ArrayList<>();
-    private Map<String, Status> conditions = Map.of();
+    private Map<String, ClusterStatus> conditions = Map.of();
     private Map<Subject, Problem> ofNodes = Map.of();
     private Problems problems;
     private boolean isDown;
@@ -182,7 +188,7 @@ class NotifierTest {
         publish("a", 2);
         rounds(1);
         String sentence = events.get(0).path("text").asText();
-        assertThat(sentence).isEqualTo("a: " + DEAD.message() + ". Run: " + DEAD.command("a"));
+        assertThat(sentence).isEqualTo("a: " + DEAD.message() + ". Run: " + DEAD.command());
         assertThat(events.get(1).path("text").asText()).isEqualTo("a: all is well again");
         assertThat(events.get(2).path("text").asText())
                 .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
@@ -230,7 +236,7 @@ class NotifierTest {
         assertThat(events)
                 .extracting(event -> event.path("message").asText())
                 .containsExactly(DEAD.message(), "all is well again");
-        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(DEAD.command("a"), "");
+        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(DEAD.command(), "");
     }
 
     /** A cluster can have the name of a node. */

@@ -162,7 +162,6 @@ final class FakeDatabases implements AutoCloseable {
                 row.put("version", "8.4.0");
                 row.put("uuid", self.uuid);
                 row.put("position", self.uuid.replaceFirst("-000.-(?=[0-9]*$)", "-0001-") + ":1-100");
-                row.put("now", "1700001000");
                 row.put("run", "1700000000");
                 row.put("settings", "log_bin=ON log_replica_updates=ON gtid_mode=ON replica_net_timeout=4");
             } else if (source != null) {

@@ -250,6 +250,30 @@ class PageIT {
                         "0■db1master, unreachableFailover…" + replicas.formatted("Failover"));
     }
 
+    @Test
+    void when_a_tree_is_drawn_then_it_says_what_an_automatic_failover_would_do() {
+        browser.open(url());
+        awaitText("orders");
+        JsonNode shown = browser.run(
+                """
+                return import(new URL('ui/views.js', document.baseURI)).then((views) => [
+                  { automatic: true, ready: true, candidate: 'db2', reason: 'preferred', worstCaseLossMillis: 5000, warnings: ['no fencing'] },
+                  { automatic: true, ready: false, blockers: [{ message: 'it is paused', command: 'heliograph resume' }] },
+                  { automatic: false, ready: true, candidate: 'db2', reason: '', worstCaseLossMillis: 0, warnings: [] },
+                ].flatMap((readiness) => {
+                  const topology = { master: 'db1', condition: 'none', monitoring: { kind: 'mysql' }, servers: [], readiness };
+                  return [...views.tree('a', topology, {}).querySelectorAll('[data-readiness]')].map((line) => line.textContent.trim());
+                }));
+                """);
+        assertThat(shown)
+                .extracting(JsonNode::asText)
+                .containsExactly(
+                        "Automatic failover would promote db2, preferred; worst-case data loss: 5.0 s",
+                        "◆ no fencing",
+                        "◆ Automatic failover is blocked: it is paused. Run: heliograph resume",
+                        "If it were on, automatic failover would promote db2; worst-case data loss: none");
+    }
+
     /** The responses are canned, because this group has no database servers. */
     @Test
     void when_a_switchover_or_failover_is_confirmed_then_the_candidate_of_its_dry_run_is_promoted() {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
@@ -13,9 +15,7 @@ import io.heliograph.testing.Patience;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -83,11 +83,7 @@ abstract class ReparentFixture {
     }
 
     String query(int number, String sql) throws SQLException {
-        try (Connection connection = connect(number);
-                Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(sql)) {
-            return result.next() ? result.getString(1) : "";
-        }
+        return databases.query(number, sql);
     }
 
     WritingApplication application() throws SQLException {
@@ -151,5 +147,44 @@ abstract class ReparentFixture {
                     "change master to master_heartbeat_period = 2",
                     "start slave");
         }
+    }
+
+    /** As the leader assesses it now; the status can be a round older. */
+    JsonNode readiness() {
+        return failover(Map.of("dryRun", true)).orThrow().path("readiness");
+    }
+
+    /** Waits until the leader says that it would fail over to this server, and that servers in maintenance may be stopped. */
+    void awaitReady(int candidate) {
+        await("readiness").atMost(SOON).untilAsserted(() -> {
+            JsonNode readiness = readiness();
+            assertThat(readiness.path("automatic").asBoolean()).isTrue();
+            assertThat(readiness.path("candidate").asText()).as("%s", readiness).isEqualTo(address(candidate));
+            assertThat(readiness.path("warnings").toString()).doesNotContain("do not stop it");
+        });
+    }
+
+    CliResult cli(String... arguments) {
+        return Distribution.cli(
+                List.of(arguments),
+                Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
+    }
+
+    JsonNode headline() {
+        return group.awaitLeader().get("/v1/status").body().path("headline");
+    }
+
+    /** Runs a command line as an operator would type it, and requires exit code 0. */
+    void runInShell(String command) {
+        CliResult result = Distribution.run(
+                List.of("sh", "-c", command),
+                Map.of(
+                        "HOME",
+                        directory.toString(),
+                        "PATH",
+                        Distribution.script().getParent() + ":" + System.getenv("PATH"),
+                        "HELIOGRAPH_ENDPOINTS",
+                        group.awaitLeader().httpUri().toString()));
+        assertThat(result.exitCode()).as(command + ": " + result).isZero();
     }
 }

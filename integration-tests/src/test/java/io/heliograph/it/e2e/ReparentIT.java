@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
-import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.Documentation;
@@ -23,12 +22,6 @@ import org.junit.jupiter.api.Test;
 
 /** {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application writes. */
 class ReparentIT extends ReparentFixture {
-
-    private CliResult cli(String... arguments) {
-        return Distribution.cli(
-                List.of(arguments),
-                Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
-    }
 
     @Tag("quick")
     @Test
@@ -148,7 +141,6 @@ class ReparentIT extends ReparentFixture {
                         .toString())
                 .contains("semi-synchronous replication is off");
         replicateSemiSynchronously();
-        awaitReplicaUptime();
         await("semi-synchronous replicas").atMost(SOON).untilAsserted(() -> {
             JsonResponse accepted = group.awaitLeader().patch("/v1/clusters/orders", automatic);
             assertThat(accepted.status()).as(accepted.toString()).isEqualTo(200);
@@ -156,7 +148,7 @@ class ReparentIT extends ReparentFixture {
         assertThat(switchoverBlockers(3)).contains(address(3) + " is excluded from promotion");
         try (WritingApplication application = application()) {
             application.awaitWrites(200);
-            await("automatic failover").atMost(SOON).until(this::isAutoFailoverActive);
+            awaitReady(2);
 
             databases.server(1).stop();
 
@@ -171,18 +163,11 @@ class ReparentIT extends ReparentFixture {
         }
     }
 
-    /** The nodes trust a replica only if it started before they last probed the master, allowing five seconds of clock skew. */
-    private void awaitReplicaUptime() {
-        String uptime = "select variable_value from information_schema.global_status where variable_name = 'UPTIME'";
-        await("the uptime of the replicas").atMost(SOON).until(() -> Integer.parseInt(query(3, uptime)) > 8);
-    }
-
     /** Configuration management runs the set-up commands repeatedly, whichever server is the master by then. */
     @Test
     void when_the_set_up_of_the_readme_runs_again_after_a_failover_then_nothing_changes() throws Exception {
         group.awaitLeader().delete("/v1/clusters/orders?deleteKeys=true").orThrow();
         replicateSemiSynchronously();
-        awaitReplicaUptime();
         List<String> setUp = setUpOfReadme();
         setUp.forEach(this::runInShell);
         assertThat(isAutoFailoverActive()).isTrue();
@@ -312,10 +297,6 @@ class ReparentIT extends ReparentFixture {
                 && !monitoring.path("suspended").asBoolean();
     }
 
-    private JsonNode headline() {
-        return group.awaitLeader().get("/v1/status").body().path("headline");
-    }
-
     private void awaitHealthy() {
         await("no problem").atMost(SOON).untilAsserted(() -> assertThat(
                         headline().path("severity").asText())
@@ -340,19 +321,5 @@ class ReparentIT extends ReparentFixture {
         String command = headline().path("command").asText();
         // without a terminal, a failover cannot prompt for confirmation
         runInShell(command.startsWith("heliograph failover") ? command + " --yes" : command);
-    }
-
-    /** Runs a command line as an operator would type it, and requires exit code 0. */
-    private void runInShell(String command) {
-        CliResult result = Distribution.run(
-                List.of("sh", "-c", command),
-                Map.of(
-                        "HOME",
-                        directory.toString(),
-                        "PATH",
-                        Distribution.script().getParent() + ":" + System.getenv("PATH"),
-                        "HELIOGRAPH_ENDPOINTS",
-                        group.awaitLeader().httpUri().toString()));
-        assertThat(result.exitCode()).as(command + ": " + result).isZero();
     }
 }

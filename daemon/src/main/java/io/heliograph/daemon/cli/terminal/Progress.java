@@ -2,6 +2,8 @@ package io.heliograph.daemon.cli.terminal;
 
 import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +22,7 @@ public final class Progress implements AutoCloseable {
     private final PrintWriter err;
     private final String task;
     private final @Nullable ScheduledExecutorService timer;
+    private final Set<String> reported = new HashSet<>();
     private int seconds;
     private boolean isClosed;
 
@@ -40,6 +43,14 @@ public final class Progress implements AutoCloseable {
         Thread thread = new Thread(runnable, "progress");
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** Prints a line that stays, also without a terminal. Prints each line once, and nothing after {@link #close}. Any thread. */
+    public synchronized void report(String line) {
+        if (!isClosed && reported.add(line)) {
+            err.println((seconds > 0 ? ERASE_LINE : "") + SafeText.line(line));
+            err.flush();
+        }
     }
 
     /** Adds a second. */

@@ -6,19 +6,20 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.runtime.ReparentPlanner;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.v1.ReparentApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.reparent.ReparentPlanner;
-import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
@@ -55,11 +56,8 @@ public final class OrchestratorClustersApi {
     private final WriteHandler handler;
     private final ReplicatedLog log;
     private final Topology topology;
-    private final ReparentExecutor reparents;
 
-    public OrchestratorClustersApi(
-            LocalNode node, WriteService writes, WriteHandler handler, Topology topology, ReparentExecutor reparents) {
-        this.reparents = reparents;
+    public OrchestratorClustersApi(LocalNode node, WriteService writes, WriteHandler handler, Topology topology) {
         this.topology = topology;
         this.state = node.machine()::state;
         this.caughtUp = node.caughtUp();
@@ -293,8 +291,8 @@ public final class OrchestratorClustersApi {
         ReparentPlanner.Plan plan;
         try {
             HostPort to = designated.equals(":") ? null : HostPort.parse(designated);
-            plan = reparents.plan(
-                    found.get(), ReparentPlanner.Request.switchover(to, Set.of(), "graceful-master-takeover"));
+            plan = topology.planner()
+                    .plan(found.get(), Preflight.Request.switchover(to, Set.of(), "graceful-master-takeover"));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
@@ -302,13 +300,18 @@ public final class OrchestratorClustersApi {
             return OrchestratorResponses.error(String.join("; ", plan.problems()));
         }
         WriteOutcome begun = handler.commit(
-                request, () -> reparents.begin(alias, plan, request.caller().nameInHistory()));
+                request, () -> plan.begin(writes, alias, request.caller().nameInHistory()));
         if (!(begun instanceof WriteOutcome.Committed committed)) {
             return OrchestratorResponses.notWritten(begun);
         }
-        Reparent reparent = reparents.awaitPromotion(alias, committed).join();
-        return reparent == null || reparent.to().equals(reparent.from())
-                ? OrchestratorResponses.error(reparent == null ? "the master did not move in time" : reparent.reason())
+        Reparent reparent = ReparentApi.awaitPromotion(
+                        state, alias, committed.revision().index())
+                .join();
+        return reparent == null || !ReparentApi.isPromoted(reparent)
+                ? OrchestratorResponses.error(
+                        reparent != null && reparent.to().equals(reparent.from())
+                                ? reparent.reason()
+                                : "the switchover has not completed; see heliograph cluster show " + alias)
                 : OrchestratorResponses.envelope(
                         200,
                         "OK",

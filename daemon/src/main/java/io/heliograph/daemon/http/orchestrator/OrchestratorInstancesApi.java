@@ -3,19 +3,19 @@ package io.heliograph.daemon.http.orchestrator;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.daemon.db.ServerStatus.Source;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.daemon.topology.Candidates;
-import io.heliograph.daemon.topology.Candidates.Candidate;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.ProbeResult;
-import io.heliograph.daemon.topology.Topology;
-import io.heliograph.daemon.topology.TopologyMonitor;
-import io.heliograph.db.ServerStatus.Source;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -158,10 +158,10 @@ public final class OrchestratorInstancesApi {
     /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
     static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, Topology topology) {
         HostPort master = cluster.master().address();
-        Map<HostPort, ProbeResult> probes = topology.prober().report(cluster.alias());
+        Map<HostPort, ProbeResult> probes = topology.report(cluster.alias());
         Candidates candidates = cluster.monitoring().isEmpty()
                 ? new Candidates(List.of(), List.of())
-                : TopologyMonitor.candidates(cluster, List.of(probes));
+                : Topology.candidates(cluster, List.of(probes));
         Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
@@ -232,8 +232,7 @@ public final class OrchestratorInstancesApi {
     private ApiResponse analysis(String hint) {
         ArrayNode list = Json.array();
         for (RegisteredCluster cluster : state.get().clusters().monitored()) {
-            TopologyMonitor.Status status =
-                    topology.monitor().status(cluster.alias()).orElse(null);
+            ClusterStatus status = topology.status(cluster.alias()).orElse(null);
             String analysis = status == null ? null : ANALYSES.get(status.condition());
             boolean isWanted =
                     hint.isEmpty() || clusterOf(hint).filter(cluster::equals).isPresent();

@@ -7,25 +7,30 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.TopologyMonitor;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}. */
-public record ClusterJson(LocalNode node, TopologyMonitor monitor) {
+public record ClusterJson(LocalNode node, Topology topology) {
 
     ObjectNode of(RegisteredCluster cluster) {
         ObjectNode json = Json.object()
@@ -47,13 +52,14 @@ public record ClusterJson(LocalNode node, TopologyMonitor monitor) {
     void addState(RegisteredCluster cluster, ObjectNode json) {
         boolean isBlank = node.machine().state().isBlank(cluster);
         json.put("blank", isBlank);
-        monitor.status(cluster.alias()).ifPresent(status -> {
+        topology.status(cluster.alias()).ifPresent(status -> {
             json.put("condition", status.condition().text());
             json.put("severity", status.condition().severity().text());
             json.put("since", status.since().toString());
             json.put("message", status.message());
-            json.put("command", status.command(cluster.alias()));
+            json.put("command", status.command());
             json.put("proposal", Objects.toString(status.proposal(), null));
+            json.set("readiness", readiness(cluster, status.readiness()));
         });
         if (isBlank) {
             json.put("severity", Condition.Severity.CRITICAL.text());
@@ -95,13 +101,84 @@ public record ClusterJson(LocalNode node, TopologyMonitor monitor) {
         return json;
     }
 
+    /** Assesses the cluster now, because its status may not reflect a write yet. */
+    @Nullable
+    ObjectNode assess(RegisteredCluster cluster) {
+        return readiness(cluster, topology.assess(cluster.alias()).orElse(null));
+    }
+
+    private static @Nullable ObjectNode readiness(RegisteredCluster cluster, @Nullable Readiness readiness) {
+        if (readiness == null) {
+            return null;
+        }
+        ObjectNode json = Json.object()
+                .put("automatic", cluster.policy().isEnabled())
+                .put("ready", readiness instanceof Readiness.Ready);
+        return readiness instanceof Readiness.Ready ready
+                ? json.put("candidate", ready.candidate().toString())
+                        .put("reason", ready.reason())
+                        .put("worstCaseLossMillis", ready.worstCaseLossMillis())
+                        .set("warnings", Json.array(ready.warnings()))
+                : json.set("blockers", blockers(((Readiness.Blocked) readiness).blockers()));
+    }
+
+    /** Adds {@code lastOperation}: the running or last switchover or failover, if there is one. */
+    static ObjectNode addOperation(RegisteredCluster cluster, ObjectNode json) {
+        Reparent reparent = cluster.reparentOrNull();
+        if (reparent != null) {
+            addTimeline(
+                    reparent.timeline(),
+                    json.putObject("lastOperation")
+                            .put("id", reparent.id())
+                            .put("kind", reparent.isFailover() ? "failover" : "switchover")
+                            .put("from", reparent.from().toString())
+                            .put("to", reparent.to().toString())
+                            .put("phase", reparent.phase().name().toLowerCase(Locale.ROOT))
+                            .put("reason", reparent.reason())
+                            .set("errantServers", addresses(reparent.errantServers())));
+        }
+        return json;
+    }
+
+    /** Adds {@code timeline}, and its summary: {@code outageMillis} and {@code dataLoss}. */
+    static ObjectNode addTimeline(List<Step> steps, ObjectNode json) {
+        json.put("outageMillis", Step.outageMillis(steps).orElse(null)).putNull("dataLoss");
+        ArrayNode timeline = json.putArray("timeline");
+        for (Step step : steps) {
+            timeline.addObject()
+                    .put("time", Instant.ofEpochMilli(step.time()).toString())
+                    .put("type", step.type().text())
+                    .put("text", step.text());
+            if (step.type() == Step.Type.DATA_LOSS) {
+                json.put("dataLoss", step.text());
+            }
+        }
+        return json;
+    }
+
+    static ArrayNode blockers(List<Blocker> blockers) {
+        ArrayNode json = Json.array();
+        blockers.forEach(blocker -> json.addObject()
+                .put("name", blocker.kind().text())
+                .put("server", Objects.toString(blocker.server(), null))
+                .put("message", blocker.message())
+                .put("command", blocker.command())
+                .put("ignorable", blocker.kind().isIgnorable()));
+        return json;
+    }
+
     /** Adds the field {@code cluster}, the state after the write, to the response of a successful write. */
     ApiResponse withCluster(ApiResponse written, String alias) {
         return node.machine()
                 .state()
                 .clusters()
                 .get(alias)
-                .map(cluster -> with(written, "cluster", of(cluster)))
+                .map(cluster -> with(
+                        written,
+                        "cluster",
+                        cluster.monitoring().isEmpty()
+                                ? of(cluster)
+                                : of(cluster).set("readiness", assess(cluster))))
                 .orElse(written);
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.auth.Caller;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -14,7 +15,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
@@ -35,16 +35,13 @@ public final class ClustersApi {
         this.node = node;
         this.service = service;
         this.writes = writes;
-        this.json = new ClusterJson(node, topology.monitor());
+        this.json = new ClusterJson(node, topology);
         this.publishCheck = new PublishCheck(node, topology, service);
     }
 
     public void addTo(Router router) {
         router.add("GET", "/v1/clusters", node.read(request -> ApiResponse.list(clusters(request), json::of)))
-                .add(
-                        "GET",
-                        "/v1/clusters/{alias}",
-                        node.read(request -> ApiResponse.json(200, json.of(node.cluster(request.path("alias"))))))
+                .add("GET", "/v1/clusters/{alias}", node.read(this::get))
                 .addAsync("DELETE", "/v1/clusters/{alias}", this::remove)
                 .addAsync("PUT", "/v1/clusters/{alias}/master", this::publish)
                 .addAsync("POST", "/v1/clusters/{alias}/rename", this::rename)
@@ -53,6 +50,11 @@ public final class ClustersApi {
                     return writes.write(request, () -> service.submitAlias(alias));
                 })
                 .addAsync("POST", "/v1/submit", request -> writes.write(request, service::submitAll));
+    }
+
+    private ApiResponse get(ApiRequest request) {
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        return ApiResponse.json(200, ClusterJson.addOperation(cluster, json.of(cluster)));
     }
 
     private Collection<RegisteredCluster> clusters(ApiRequest request) {

@@ -2,12 +2,13 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Problems.Subject;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.Condition.Severity;
-import io.heliograph.daemon.topology.TopologyMonitor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -60,9 +61,10 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * A cluster, as this node sees it.
      *
      * @param isBlank whether its keys are empty
+     * @param isAutomatic whether automatic failover is on, even if paused or suspended
      * @param status empty if it is not monitored
      */
-    record Cluster(String alias, boolean isBlank, Optional<TopologyMonitor.Status> status) {}
+    record Cluster(String alias, boolean isBlank, boolean isAutomatic, Optional<ClusterStatus> status) {}
 
     /** Kinds of problems; of the same severity, the first is the worst. */
     private enum Kind {
@@ -76,6 +78,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         STARTING("is starting", "are starting"),
         DOWN("is down", "are down"),
         CONDITION("needs attention", "need attention"),
+
         BEHIND("lags behind", "lag behind"),
         FAULTY("reports an error", "report errors"),
         DRIFTED("was changed by another client", "were changed by another client"),
@@ -163,20 +166,32 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     private static Statement healthy(int nodes, List<Cluster> clusters) {
         long unmonitored =
                 clusters.stream().filter(cluster -> cluster.status().isEmpty()).count();
+        long ready = clusters.stream().filter(Cluster::isAutomatic).count();
         String text = "All is well: " + (nodes == 1 ? "1 data centre has " : nodes + " data centres agree on ")
                 + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
+                + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
                 + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
         return new Statement(Severity.OK, text, "", "");
     }
 
     private static void add(Cluster cluster, List<Problem> problems) {
         String alias = cluster.alias();
-        TopologyMonitor.Status status = cluster.status()
+        ClusterStatus status = cluster.status()
                 .filter(each -> each.condition() != Condition.NONE)
                 .orElse(null);
         Condition condition = status == null ? Condition.NONE : status.condition();
         Severity severity = cluster.isBlank() ? Severity.CRITICAL : condition.severity();
         if (severity == Severity.OK) {
+            // a blocker is a condition, but this node may have no assessment
+            if (cluster.isAutomatic()
+                    && !(cluster.status().map(ClusterStatus::readiness).orElse(null) instanceof Readiness.Ready)) {
+                problems.add(new Problem(
+                        Kind.CONDITION,
+                        Severity.WARNING,
+                        alias,
+                        "this node cannot confirm that its automatic failover is ready",
+                        "heliograph cluster show " + alias));
+            }
             return;
         }
         problems.add(new Problem(
@@ -184,7 +199,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 severity,
                 alias,
                 status == null ? "its keys are empty until a master is published" : status.message(),
-                status == null ? "heliograph cluster show " + alias : status.command(alias)));
+                status == null ? "heliograph cluster show " + alias : status.command()));
     }
 
     private static void add(JsonNode node, List<Problem> problems) {

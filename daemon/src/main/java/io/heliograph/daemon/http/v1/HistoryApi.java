@@ -69,6 +69,7 @@ public final class HistoryApi {
                     .put("by", change.by())
                     .put("revision", revision)
                     .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
+            ClusterJson.addTimeline(change.timeline(), entry);
             ObjectNode delivered = entry.putObject("delivered");
             ArrayNode unreachable = entry.putArray("unreachable");
             times.forEach((member, stores) -> stores.ifPresentOrElse(

@@ -1,7 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -9,11 +11,12 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.topology.TopologyMonitor;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. */
@@ -21,17 +24,18 @@ public final class PausesApi {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
     private static final Duration LONGEST = Duration.ofDays(30);
+    private static final Duration EXCLUSION_TIMEOUT = Duration.ofSeconds(5);
 
     private final LocalNode node;
     private final WriteService service;
     private final WriteHandler writes;
     private final ClusterJson json;
 
-    public PausesApi(LocalNode node, WriteService service, WriteHandler writes, TopologyMonitor monitor) {
+    public PausesApi(LocalNode node, WriteService service, WriteHandler writes, Topology topology) {
         this.node = node;
         this.service = service;
         this.writes = writes;
-        this.json = new ClusterJson(node, monitor);
+        this.json = new ClusterJson(node, topology);
     }
 
     public void addTo(Router router) {
@@ -63,7 +67,40 @@ public final class PausesApi {
         String alias = request.path("alias");
         ClustersApi.requireMonitored(node, alias, server);
         return writes.write(request, () -> service.pause(alias, server, duration, reason))
-                .thenApply(response -> json.withCluster(response, alias));
+                .thenCompose(response -> awaitExclusion(alias, server, System.nanoTime() + EXCLUSION_TIMEOUT.toNanos())
+                        .thenApply(done -> json.withCluster(response, alias)));
+    }
+
+    /** Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns instead. */
+    private CompletableFuture<Boolean> awaitExclusion(String alias, @Nullable HostPort server, long endNanos) {
+        boolean isPending = server != null
+                && node.machine()
+                        .state()
+                        .clusters()
+                        .get(alias)
+                        .filter(cluster -> awaitsExclusion(cluster, server))
+                        .isPresent();
+        return !isPending || System.nanoTime() - endNanos > 0
+                ? CompletableFuture.completedFuture(true)
+                : CompletableFuture.supplyAsync(
+                                () -> awaitExclusion(alias, server, endNanos),
+                                CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS))
+                        .thenCompose(later -> later);
+    }
+
+    private static boolean awaitsExclusion(RegisteredCluster cluster, HostPort server) {
+        long now = System.currentTimeMillis();
+        SemiSync semiSync = cluster.semiSync();
+        List<HostPort> replicas = semiSync.servers().stream()
+                .filter(each -> !each.equals(cluster.master().address()))
+                .toList();
+        return cluster.policy().isAutomatic()
+                && replicas.contains(server)
+                && cluster.isInMaintenance(server, now)
+                && replicas.stream()
+                                .filter(each -> !cluster.isInMaintenance(each, now))
+                                .count()
+                        >= semiSync.requiredAcks();
     }
 
     private static HostPort server(ApiRequest request) {

@@ -2,12 +2,12 @@ package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.topology.ProbeResult;
-import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
@@ -101,9 +101,8 @@ final class PublishCheck {
     private CompletableFuture<Finding> probe(Target target) {
         return monitoring(target.alias())
                 .filter(monitoring -> monitoring.servers().contains(target.server())
-                        && topology.prober().kinds().contains(monitoring.kind()))
-                .map(monitoring -> topology.prober()
-                        .find(monitoring.kind(), List.of(), List.of(target.server()), List.of())
+                        && topology.kinds().contains(monitoring.kind()))
+                .map(monitoring -> topology.find(monitoring.kind(), List.of(), List.of(target.server()), List.of())
                         .thenApply(found ->
                                 finding(Objects.requireNonNull(found.servers().get(target.server()))))
                         .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))

@@ -1,9 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.rules.Preflight.Request;
+import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -14,15 +18,17 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.reparent.ReparentPlanner.Plan;
-import io.heliograph.daemon.reparent.ReparentPlanner.Request;
-import io.heliograph.daemon.topology.Blocker;
+import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,14 +40,18 @@ public final class ReparentApi {
             .filter(kind -> kind.isIgnorable() && kind != Blocker.Kind.POSSIBLE_DATA_LOSS)
             .toList();
 
-    private final LocalNode node;
-    private final ReparentExecutor executor;
-    private final WriteHandler writes;
+    private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(12);
 
-    public ReparentApi(LocalNode node, ReparentExecutor executor, WriteHandler writes) {
+    private final LocalNode node;
+    private final WriteService service;
+    private final WriteHandler writes;
+    private final ClusterJson clusters;
+
+    public ReparentApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
         this.node = node;
-        this.executor = executor;
+        this.service = service;
         this.writes = writes;
+        this.clusters = new ClusterJson(node, topology);
     }
 
     public void addTo(Router router) {
@@ -106,10 +116,11 @@ public final class ReparentApi {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         String alias = cluster.alias();
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
-        Plan plan = executor.plan(cluster, wanted);
+        Plan plan = clusters.topology().planner().plan(cluster, wanted);
         ObjectNode json = describe(cluster, plan);
         if (isDryRun) {
-            return CompletableFuture.completedFuture(ApiResponse.json(200, json));
+            return CompletableFuture.completedFuture(
+                    ApiResponse.json(200, json.set("readiness", clusters.assess(cluster))));
         }
         List<String> problems = plan.problems();
         if (problems.size() == 1) {
@@ -121,37 +132,45 @@ public final class ReparentApi {
                     ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json));
         }
         WriteOutcome begun = writes.commit(
-                request, () -> executor.begin(alias, plan, request.caller().nameInHistory()));
+                request, () -> plan.begin(service, alias, request.caller().nameInHistory()));
         return begun instanceof WriteOutcome.Committed committed
-                ? executor.awaitPromotion(alias, committed)
+                ? awaitPromotion(
+                                node.machine()::state,
+                                alias,
+                                committed.revision().index())
                         .thenApply(reparent -> result(alias, operation, json, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
 
     private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
-        Reparent reparent = plan.reparent();
         ObjectNode json = Json.object()
                 .put("alias", cluster.alias())
                 .put("from", cluster.master().address().toString())
-                .put("to", reparent == null ? null : reparent.to().toString())
+                .put("to", Objects.toString(plan.candidate(), null))
                 .put("lostTransactions", plan.lostTransactions());
-        ArrayNode blockers = json.putArray("blockers");
-        for (Blocker each : plan.blockers()) {
-            blockers.addObject()
-                    .put("name", each.kind().text())
-                    .put("message", each.message())
-                    .put("ignorable", each.kind().isIgnorable());
-        }
-        return json;
+        return json.set("blockers", ClusterJson.blockers(plan.blockers()));
     }
 
     private ApiResponse result(String alias, String operation, ObjectNode planned, @Nullable Reparent reparent) {
-        if (reparent == null || reparent.phase() == Reparent.Phase.DEMOTING) {
+        if (reparent == null) {
+            return ProblemKind.CONFLICT.response(
+                    operation + " was superseded by another change; see heliograph cluster show " + alias);
+        }
+        ClusterJson.addTimeline(reparent.timeline(), planned);
+        if (isPending(reparent)) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
-                    operation + " is still running; heliograph cluster show " + alias + " says what it waits for");
+                    operation + " is still running; heliograph cluster show " + alias
+                            + " says what it waits for, and heliograph abort " + alias + " ends it",
+                    planned);
         }
         if (reparent.to().equals(reparent.from())) {
-            return ProblemKind.CONFLICT.response(reparent.reason());
+            return ProblemKind.CONFLICT.response(reparent.reason(), planned);
+        }
+        if (!isPromoted(reparent)) {
+            return ProblemKind.CONFLICT.response(
+                    operation + " was aborted after " + reparent.to() + " was published; see heliograph cluster show "
+                            + alias,
+                    planned);
         }
         return ApiResponse.json(
                 200,
@@ -159,5 +178,44 @@ public final class ReparentApi {
                         .put("to", reparent.to().toString())
                         .put("reason", reparent.reason())
                         .put("revision", node.cluster(alias).revision().value()));
+    }
+
+    /** Whether the reparent has made a new master writable. */
+    public static boolean isPromoted(Reparent reparent) {
+        return !reparent.to().equals(reparent.from())
+                && reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.PROMOTED);
+    }
+
+    /** Whether the reparent has yet to make a master writable. */
+    static boolean isPending(@Nullable Reparent reparent) {
+        return reparent != null
+                && (reparent.phase() == Reparent.Phase.DEMOTING || reparent.phase() == Reparent.Phase.PROMOTING);
+    }
+
+    /**
+     * Waits until a reparent has made a master writable or has ended, for at most 12 seconds.
+     *
+     * @return its state by then; null if another reparent or a published master has superseded it
+     */
+    public static CompletableFuture<@Nullable Reparent> awaitPromotion(
+            Supplier<ReplicatedState> state, String alias, long id) {
+        return awaitPromotion(state, alias, id, System.nanoTime() + PROMOTION_TIMEOUT.toNanos());
+    }
+
+    private static CompletableFuture<@Nullable Reparent> awaitPromotion(
+            Supplier<ReplicatedState> state, String alias, long id, long endNanos) {
+        boolean isApplied = state.get().lastIndex() >= id;
+        Reparent reparent = state.get()
+                .clusters()
+                .get(alias)
+                .map(RegisteredCluster::reparentOrNull)
+                .filter(each -> each.id() == id)
+                .orElse(null);
+        return System.nanoTime() > endNanos || (isApplied && !isPending(reparent))
+                ? CompletableFuture.completedFuture(reparent)
+                : CompletableFuture.supplyAsync(
+                                () -> awaitPromotion(state, alias, id, endNanos),
+                                CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS))
+                        .thenCompose(later -> later);
     }
 }

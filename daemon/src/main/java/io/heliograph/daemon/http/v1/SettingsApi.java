@@ -5,6 +5,9 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -16,10 +19,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.topology.NamedServers;
-import io.heliograph.daemon.topology.ProbeResult;
-import io.heliograph.daemon.topology.Topology;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -39,19 +38,16 @@ public final class SettingsApi {
 
     private final LocalNode node;
     private final Topology topology;
-    private final ReparentExecutor reparents;
     private final WriteService service;
     private final WriteHandler writes;
     private final ClusterJson json;
 
-    public SettingsApi(
-            LocalNode node, Topology topology, ReparentExecutor reparents, WriteService service, WriteHandler writes) {
+    public SettingsApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
         this.node = node;
         this.topology = topology;
-        this.reparents = reparents;
         this.service = service;
         this.writes = writes;
-        this.json = new ClusterJson(node, topology.monitor());
+        this.json = new ClusterJson(node, topology);
     }
 
     public void addTo(Router router) {
@@ -162,8 +158,7 @@ public final class SettingsApi {
         }
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
-            FailoverPolicy policy = reparents
-                    .planner(cluster.alias())
+            FailoverPolicy policy = topology.planner()
                     .failoverPolicy(
                             cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of())),
                             next.policy().noPromote(),
@@ -182,7 +177,7 @@ public final class SettingsApi {
 
     /** Warns if this node has no login, or if its account accepts the password from any host. */
     private List<String> loginWarnings(String alias, ClusterSettings settings) {
-        if (!topology.prober().kinds().contains(settings.kind())) {
+        if (!topology.kinds().contains(settings.kind())) {
             return List.of("node " + node.id() + " cannot monitor these servers: set topology."
                     + settings.kind().name().toLowerCase(Locale.ROOT)
                     + " in its configuration (docs/how-to/monitoring.md)");
@@ -199,12 +194,11 @@ public final class SettingsApi {
 
     /** Probes servers that an administrator has just named; empty if this node has no login. */
     private Collection<ProbeResult> probe(String alias, Monitoring.Kind kind, List<HostPort> servers) {
-        if (!topology.prober().kinds().contains(kind)) {
+        if (!topology.kinds().contains(kind)) {
             return List.of();
         }
         try (NamedServers.Request unused = topology.named().name(alias, kind, servers)) {
-            return topology.prober()
-                    .find(kind, List.of(), servers, List.of())
+            return topology.find(kind, List.of(), servers, List.of())
                     .join()
                     .servers()
                     .values();

@@ -3,14 +3,14 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
-import io.heliograph.daemon.topology.Preference;
-import io.heliograph.daemon.topology.TopologyMonitor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +21,9 @@ public final class StatusApi {
 
     private final LocalNode node;
     private final NodesApi nodes;
-    private final TopologyMonitor topology;
+    private final Topology topology;
 
-    public StatusApi(LocalNode node, NodesApi nodes, TopologyMonitor topology) {
+    public StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
         this.node = node;
         this.nodes = nodes;
         this.topology = topology;
@@ -63,7 +63,8 @@ public final class StatusApi {
         long all = node.machine().state().pausedUntil();
         return Stream.concat(
                         all > now
-                                ? Stream.of("automatic failover is paused until " + Preference.text(all))
+                                ? Stream.of("automatic failover is paused " + Blocker.until(all)
+                                        + "; end the pause with heliograph resume")
                                 : Stream.of(),
                         node.machine().state().clusters().monitored().stream()
                                 .flatMap(cluster -> cluster.restrictions().pauses().stream()
@@ -71,7 +72,7 @@ public final class StatusApi {
                                         .map(pause -> (pause.server() == null
                                                         ? "automatic failover of " + cluster.alias() + " is paused"
                                                         : pause.server() + " is in maintenance")
-                                                + " until " + Preference.text(pause.until()))))
+                                                + " " + Blocker.until(pause.until()))))
                 .toList();
     }
 
@@ -82,6 +83,7 @@ public final class StatusApi {
                         .map(cluster -> new Headline.Cluster(
                                 cluster.alias(),
                                 node.machine().state().isBlank(cluster),
+                                cluster.policy().isEnabled(),
                                 topology.status(cluster.alias())))
                         .toList()
                 : List.of();

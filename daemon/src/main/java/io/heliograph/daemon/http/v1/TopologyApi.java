@@ -3,7 +3,15 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.control.Controller;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -15,16 +23,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.reparent.ReparentExecutor;
-import io.heliograph.daemon.topology.Candidates;
-import io.heliograph.daemon.topology.Candidates.Candidate;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.NamedServers;
-import io.heliograph.daemon.topology.Preference;
-import io.heliograph.daemon.topology.ProbeResult;
-import io.heliograph.daemon.topology.Prober;
-import io.heliograph.daemon.topology.Topology;
-import io.heliograph.daemon.topology.TopologyMonitor;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -51,11 +49,9 @@ public final class TopologyApi {
     private final Topology topology;
     private final WriteService service;
     private final WriteHandler writes;
-    private final ReparentExecutor moves;
 
-    public TopologyApi(
-            LocalNode node, Topology topology, ReparentExecutor moves, WriteService service, WriteHandler writes) {
-        this.moves = moves;
+    public TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+
         this.node = node;
         this.topology = topology;
         this.service = service;
@@ -75,7 +71,7 @@ public final class TopologyApi {
         List<HostPort> from = Fields.addresses(body, "servers").orElse(List.of());
         List<HostPort> monitored = Fields.addresses(body, "monitored").orElse(List.of());
         List<HostPort> allowed = Fields.addresses(body, "allowed").orElse(List.of());
-        if (!topology.prober().kinds().contains(kind)) {
+        if (!topology.kinds().contains(kind)) {
             throw new HttpProblem(
                     ProblemKind.BAD_REQUEST,
                     "node " + node.id() + " has no login for " + kind.name().toLowerCase(Locale.ROOT)
@@ -85,8 +81,7 @@ public final class TopologyApi {
                 Stream.of(from, monitored, allowed).flatMap(List::stream).toList();
         NamedServers.Request named =
                 topology.named().name(Json.text(body, "alias").orElse(""), kind, all);
-        return topology.prober()
-                .find(kind, from, monitored, allowed)
+        return topology.find(kind, from, monitored, allowed)
                 .whenComplete((found, failure) -> named.close())
                 .thenApply(found -> {
                     ObjectNode json = Json.object();
@@ -96,14 +91,19 @@ public final class TopologyApi {
                                     .map(HostPort::toString)
                                     .toList()));
                     json.set("warnings", Json.array(found.warnings()));
-                    ArrayNode servers = json.putArray("servers");
-                    found.servers().forEach((server, probeResult) -> {
-                        ObjectNode each = json(probeResult);
-                        each.remove(List.of("ageMillis", "sinceMillis"));
-                        servers.add(each.put("server", server.toString()));
-                    });
+                    json.set("servers", probed(found.servers()));
                     return ApiResponse.json(200, json);
                 });
+    }
+
+    /** Renders fresh probes as a list of the schema {@code DiscoveredServer}. */
+    static ArrayNode probed(Map<HostPort, ProbeResult> probes) {
+        ArrayNode servers = Json.array();
+        probes.forEach((server, probe) -> servers.add(json(probe)
+                .remove(List.of("ageMillis", "sinceMillis"))
+                .put("applying", probe.server().sources().stream().anyMatch(ServerStatus.Source::isApplying))
+                .put("server", server.toString())));
+        return servers;
     }
 
     private Monitoring monitored(String alias) {
@@ -127,24 +127,24 @@ public final class TopologyApi {
         String alias = service.aliasOf(request.path("alias"), master);
         Monitoring monitoring = monitored(alias);
         long generation = Fields.generation(body);
-        if (!topology.prober().kinds().contains(monitoring.kind())) {
+        if (!topology.kinds().contains(monitoring.kind())) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_CLUSTER,
                     "node " + node.id() + " has no login to monitor '" + alias
                             + "': see topology in its configuration");
         }
 
-        long end = System.nanoTime() + Prober.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
-        topology.prober().reportPromotion(alias, master, true);
+        long end =
+                System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
+        topology.reportPromotion(alias, master);
         return awaitPublished(alias, master, generation, end)
                 .thenApplyAsync(published -> published
                         // records the generation, and republishes changed IP addresses
                         ? writes.write(request, () -> confirm(request, alias, master, generation))
                                 .join()
                         : node.log().status().hasQuorum()
-                                ? ProblemKind.NOT_PUBLISHED.response(topology.monitor()
-                                        .status(alias)
-                                        .map(TopologyMonitor.Status::message)
+                                ? ProblemKind.NOT_PUBLISHED.response(topology.status(alias)
+                                        .map(ClusterStatus::message)
                                         .orElse("the cluster is no longer monitored"))
                                 : notAvailable());
     }
@@ -156,7 +156,7 @@ public final class TopologyApi {
 
     /** Never changes the master: the write is rejected if another server was published in the meantime. */
     private WriteOutcome confirm(ApiRequest request, String alias, HostPort named, long generation) {
-        HostPort master = topology.prober().canonical(alias, named);
+        HostPort master = topology.canonical(alias, named);
         return service.publish(
                 alias, master, false, master, generation, "", request.caller().nameInHistory());
     }
@@ -164,14 +164,12 @@ public final class TopologyApi {
     /** Completes when the named master is published, or the generation is out of date, with true; at {@code end} (nanoseconds) with false. */
     private CompletableFuture<Boolean> awaitPublished(String alias, HostPort master, long generation, long end) {
         RegisteredCluster cluster = node.cluster(alias);
-        boolean isPublished =
-                cluster.master().address().equals(topology.prober().canonical(alias, master))
-                        && !node.machine().state().isBlank(cluster)
-                        && topology.monitor()
-                                .status(alias)
-                                .filter(status -> status.condition() == Condition.IDENTITY_CHANGED
-                                        || status.condition() == Condition.MISSING_TRANSACTIONS)
-                                .isEmpty();
+        boolean isPublished = cluster.master().address().equals(topology.canonical(alias, master))
+                && !node.machine().state().isBlank(cluster)
+                && topology.status(alias)
+                        .filter(status -> status.condition() == Condition.IDENTITY_CHANGED
+                                || status.condition() == Condition.MISSING_TRANSACTIONS)
+                        .isEmpty();
         if (isPublished || (generation > 0 && generation < cluster.generation())) {
             return CompletableFuture.completedFuture(true);
         }
@@ -187,44 +185,24 @@ public final class TopologyApi {
         String alias = request.path("alias");
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
-        CompletableFuture<String> blocker =
-                cluster.isReparenting() || cluster.policy().isAutomatic()
-                        ? moves.blocker(alias)
-                        : CompletableFuture.completedFuture("");
-        return topology.probes().ofAll(Set.of(alias)).thenCombine(blocker, (reports, reason) -> {
+        return topology.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
 
             json.put("master", cluster.master().address().toString());
-            new ClusterJson(node, topology.monitor()).addState(cluster, json);
-            json.put("blocker", reason);
-            Reparent reparent = cluster.reparentOrNull();
-            if (reparent != null) {
-                json.putObject("lastOperation")
-                        .put("kind", reparent.isFailover() ? "failover" : "switchover")
-                        .put("from", reparent.from().toString())
-                        .put("to", reparent.to().toString())
-                        .put("phase", reparent.phase().name().toLowerCase(Locale.ROOT))
-                        .put("reason", reparent.reason())
-                        .set(
-                                "errantServers",
-                                ClusterJson.addresses(
-                                        reparent.phase() == Reparent.Phase.DONE ? reparent.unrepointed() : List.of()));
-            }
+            new ClusterJson(node, topology).addState(cluster, json);
+            ClusterJson.addOperation(cluster, json);
             Map<String, Map<HostPort, ProbeResult>> byNode = new LinkedHashMap<>();
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
             ArrayNode servers = json.putArray("servers");
-            Candidates candidates = TopologyMonitor.candidates(cluster, byNode.values());
-            Preference preference = Preference.of(cluster);
+            Candidates candidates = Topology.candidates(cluster, byNode.values());
+
             monitoring
                     .servers()
                     .forEach(server -> servers.add(describe(server, cluster, candidates, byNode)
                             .put(
                                     "dataCentre",
                                     monitoring.placement().dataCentres().get(server))));
-            HostPort next = preference.best(candidates.eligible());
-            json.put("candidate", next == null ? null : next.toString());
-            json.put("candidateReason", next == null ? "" : preference.reason(next));
             return ApiResponse.json(200, json);
         });
     }

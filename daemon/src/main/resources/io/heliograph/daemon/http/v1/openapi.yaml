@@ -262,7 +262,7 @@ paths:
       operationId: switchover
       summary: Demote the reachable master of a MySQL or MariaDB cluster and promote a replica, without data loss
       description: >-
-        Responds when the new master is published. 409 lists the blockers, or says why the switchover was aborted and the
+        Responds when the new master accepts writes. 409 lists the blockers, or says why the switchover was aborted and the
         old master is writable again; 504 means that it is still running.
       x-role: write
       requestBody:
@@ -286,8 +286,8 @@ paths:
       operationId: failover
       summary: Promote a replica of a MySQL or MariaDB cluster whose master is dead, or cannot commit
       description: >-
-        The caller asserts that a dead master stays down until a replica is promoted. Responds when the new master is
-        published. 409 lists the blockers; 504 means that the failover is still running. A body with master is 400: to
+        The caller asserts that a dead master stays down until a replica is promoted. Responds when the new master
+        accepts writes. 409 lists the blockers; 504 means that the failover is still running. A body with master is 400: to
         publish a master, use PUT /v1/clusters/{alias}/master.
       x-role: write
       requestBody:
@@ -304,6 +304,18 @@ paths:
               additionalProperties: false
       responses:
         "200": { description: "The completed failover; for a dry run, the plan and its blockers.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/abort:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: abort
+      summary: End a running switchover or failover, and report the state of each server
+      description: >-
+        A switchover that has not published its candidate rolls back; the response waits up to 12 seconds for that. Otherwise the servers
+        stay as they are. With automatic failover on, a cooldown begins unless the switchover rolls back or the promotion was finished.
+      x-role: write
+      responses:
+        "200": { description: "Also if nothing was running.", content: { application/json: { schema: { $ref: "#/components/schemas/Aborted" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/discover:
     post:
@@ -666,11 +678,14 @@ components:
         outcome: { enum: [refused, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
         problems: { description: "Errors in the configuration file, or the blockers of a switchover or failover.", type: array, items: { type: string } }
-        alias: { description: "With blockers; this field and the next four are as in ReparentResult.", type: string }
+        alias: { description: "For a switchover or failover; this field and the following ones are as in ReparentResult.", type: string }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { type: [string, "null"] }
         blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
         lostTransactions: { type: integer }
+        outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        timeline: { $ref: "#/components/schemas/Timeline" }
       required: [type, title, status, detail, next]
       additionalProperties: false
     Entry:
@@ -717,10 +732,12 @@ components:
         message: { type: string, description: "The symptom and the next step." }
         command: { $ref: "#/components/schemas/Command" }
         proposal: { $ref: "#/components/schemas/Proposal" }
+        readiness: { $ref: "#/components/schemas/Readiness" }
         quorum: { $ref: "#/components/schemas/Quorum" }
         asOf: { $ref: "#/components/schemas/AsOf" }
         entries: { type: array, items: { $ref: "#/components/schemas/Entry" } }
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
+        lastOperation: { description: "Only from GET /v1/clusters/{alias}.", $ref: "#/components/schemas/Operation" }
       required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered]
       additionalProperties: false
     Severity:
@@ -753,7 +770,7 @@ components:
         prefer: *servers
         sameDcOnly: { type: boolean }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
-        pausedUntil: { description: "The later of the cluster's pause and that of all clusters.", $ref: "#/components/schemas/Deadline" }
+        pausedUntil: { description: "The later of the cluster's pause and that of all clusters. A time in the year 9999 stands for the pause of a restored group, which only DELETE /v1/pause ends.", $ref: "#/components/schemas/Deadline" }
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
@@ -769,11 +786,9 @@ components:
         message: { type: string, description: "The symptom and the next step." }
         command: { $ref: "#/components/schemas/Command" }
         proposal: { $ref: "#/components/schemas/Proposal" }
+        readiness: { $ref: "#/components/schemas/Readiness" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
-        candidate: { description: "The server that an automatic failover would promote if all were equally up to date; null for none.", type: [string, "null"] }
-        candidateReason: { type: string, description: Why it ranks first; empty if nothing distinguishes it. }
-        blocker: { type: string, description: "What a running switchover or failover, or an automatic failover that is due, waits for; empty if nothing." }
         lastOperation: { $ref: "#/components/schemas/Operation" }
         servers:
           type: array
@@ -789,19 +804,51 @@ components:
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, probes]
             additionalProperties: false
-      required: [master, condition, severity, since, message, command, proposal, blank, monitoring, candidate, candidateReason, blocker, servers]
+      required: [master, condition, severity, since, message, command, proposal, blank, monitoring, readiness, servers]
       additionalProperties: false
     Operation:
       description: The last switchover or failover, unless another master was published since.
       type: object
       properties:
+        id: { description: Higher for each later operation., type: integer }
         kind: { enum: [switchover, failover] }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { $ref: "#/components/schemas/HostPort" }
-        phase: { enum: [demoting, promoting, done] }
+        phase: { enum: [demoting, promoting, repointing, done] }
         reason: { type: string }
         errantServers: { description: "Servers with errant transactions, which could not rejoin; rebuild them.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
-      required: [kind, from, to, phase, reason, errantServers]
+        outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        timeline: { $ref: "#/components/schemas/Timeline" }
+      required: [id, kind, from, to, phase, reason, errantServers, outageMillis, dataLoss, timeline]
+      additionalProperties: false
+    OutageMillis: { description: "From the step writes-stopped to the step promoted; null unless the timeline has both.", type: [integer, "null"] }
+    DataLoss: { description: "The text of the step data-loss; null without one.", type: [string, "null"] }
+    Timeline:
+      description: "The steps of a switchover or failover, in the order in which they were recorded. Empty for other changes of master."
+      type: array
+      maxItems: 100
+      items:
+        type: object
+        properties:
+          time: { description: By the clock of the node that recorded it., type: string, format: date-time }
+          type: { enum: [writes-stopped, started, hook, fenced, candidate-chosen, data-loss, published, promoted, repointed, blocked, aborted, completed] }
+          text: { type: string }
+        required: [time, type, text]
+        additionalProperties: false
+    Aborted:
+      type: object
+      properties:
+        alias: { type: string }
+        aborted: { description: Whether a switchover or failover was running., type: boolean }
+        master: { $ref: "#/components/schemas/HostPort" }
+        blank: { $ref: "#/components/schemas/Blank" }
+        cooldownBegan: { type: boolean }
+        cooldownUntil: { $ref: "#/components/schemas/Deadline" }
+        servers: { description: "Probed by this node after the abort; empty if it has no login.", type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }
+        nextStep: { type: string }
+        lastOperation: { $ref: "#/components/schemas/Operation" }
+      required: [alias, aborted, master, blank, cooldownBegan, cooldownUntil, servers, nextStep]
       additionalProperties: false
     ReparentResult:
       type: object
@@ -813,7 +860,26 @@ components:
         lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received." }
         reason: { type: string }
         revision: { type: integer }
+        outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        timeline: { $ref: "#/components/schemas/Timeline" }
+        readiness: { description: "For a dry run.", $ref: "#/components/schemas/Readiness" }
       required: [alias, from, to, blockers, lostTransactions]
+      additionalProperties: false
+    Readiness:
+      description: >-
+        What would happen if the master died now, by the probes of the responding node. Null for PostgreSQL, and if that node has no
+        login. If ready, it has candidate, reason, worstCaseLossMillis and warnings; otherwise blockers.
+      type: [object, "null"]
+      properties:
+        automatic: { description: "If false, automatic failover is off, and the rest says what would happen if it were on.", type: boolean }
+        ready: { type: boolean }
+        candidate: { description: "It would be promoted, unless another replica has received more by then.", $ref: "#/components/schemas/HostPort" }
+        reason: { description: Why the candidate ranks first., type: string }
+        worstCaseLossMillis: { description: "The period of acknowledged writes that may be lost; 0 with semi-sync.", type: integer }
+        warnings: { description: Failures that would block the failover or lose more., type: array, items: { type: string } }
+        blockers: { description: The most important first., type: array, minItems: 1, items: { $ref: "#/components/schemas/Blocker" } }
+      required: [automatic, ready]
       additionalProperties: false
     Blocker:
       type: object
@@ -823,10 +889,13 @@ components:
             master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
-            replication-settings, missing-plugin, missing-privileges, older-version]
+            replication-settings, missing-plugin, missing-privileges, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
+            split-brain, waiting, other-data-centre, restarted]
+        server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
+        command: { $ref: "#/components/schemas/Command" }
         ignorable: { type: boolean, description: "Whether ignore (switchover) or force (failover) overrides it." }
-      required: [name, message, ignorable]
+      required: [name, server, message, command, ignorable]
       additionalProperties: false
     ProbeResult:
       type: object
@@ -849,7 +918,8 @@ components:
         source: { type: [string, "null"] }
         receiving: { type: boolean }
         note: { type: string }
-      required: [server, state, writable, source, receiving, note]
+        applying: { description: Whether its applier (SQL) thread runs., type: boolean }
+      required: [server, state, writable, source, receiving, applying, note]
       additionalProperties: false
     MasterChange:
       type: object
@@ -864,7 +934,10 @@ components:
         time: { type: string, format: date-time }
         delivered: { type: object, additionalProperties: { type: object, additionalProperties: { type: [string, "null"] } } }
         unreachable: { type: array, items: { type: string } }
-      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable]
+        outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        timeline: { $ref: "#/components/schemas/Timeline" }
+      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, dataLoss, timeline]
       additionalProperties: false
     Member:
       type: object

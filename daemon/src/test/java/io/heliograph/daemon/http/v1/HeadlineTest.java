@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.v1.Headline.Cluster;
 import io.heliograph.daemon.http.v1.Headline.Statement;
 import io.heliograph.daemon.notify.Problems;
-import io.heliograph.daemon.topology.Condition;
-import io.heliograph.daemon.topology.Condition.Severity;
-import io.heliograph.daemon.topology.TopologyMonitor.Status;
+import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +27,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Three nodes with a Consul each, and the cluster orders: all is well, except for what a test changes. */
 class HeadlineTest {
+
+    private static final Readiness PAUSED =
+            new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.PAUSED, null, "it is paused", "heliograph resume")));
 
     private final List<JsonNode> nodes = new ArrayList<>();
     private final ObjectNode dc1 = node("dc1").put("role", "leader");
@@ -57,7 +63,16 @@ class HeadlineTest {
 
     private static Cluster cluster(String alias, Condition condition) {
         return new Cluster(
-                alias, false, Optional.of(new Status(condition, Instant.EPOCH, null, 0, "", condition.advice(), "")));
+                alias,
+                false,
+                false,
+                Optional.of(new ClusterStatus(
+                        condition,
+                        Instant.EPOCH,
+                        condition.description() + ": " + condition.advice(),
+                        "heliograph cluster show " + alias,
+                        null,
+                        null)));
     }
 
     private Statement worst() {
@@ -72,17 +87,52 @@ class HeadlineTest {
     @Test
     void when_nothing_is_wrong_then_the_headline_counts_the_masters_and_the_unmonitored_ones() {
         expect(Severity.OK, "All is well: 3 data centres agree on 1 master");
-        clusters.add(new Cluster("users", false, Optional.empty()));
+        clusters.add(new Cluster("users", false, false, Optional.empty()));
         expect(Severity.OK, "All is well: 3 data centres agree on 2 masters; 1 not monitored");
         assertThat(Headline.of(nodes, clusters).problems()).isEmpty();
+    }
+
+    private void automatic(Condition condition, Readiness readiness) {
+        clusters.set(
+                0,
+                new Cluster(
+                        "orders",
+                        false,
+                        true,
+                        Optional.of(new ClusterStatus(condition, Instant.EPOCH, "", "", null, readiness))));
+    }
+
+    @Test
+    void when_automatic_failover_is_on_then_all_is_well_only_while_it_is_ready() {
+        automatic(Condition.NONE, new Readiness.Ready(HostPort.parse("db2:1"), "", 0, List.of()));
+        expect(Severity.OK, "All is well: 3 data centres agree on 1 master; 1 ready for automatic failover");
+
+        automatic(Condition.NONE, PAUSED);
+        expect(Severity.WARNING, "orders needs attention");
+
+        automatic(Condition.NONE, null);
+        expect(Severity.WARNING, "orders needs attention");
+    }
+
+    @Test
+    void when_automatic_failover_is_off_then_a_blocker_is_no_problem() {
+        automatic(Condition.NONE, PAUSED);
+        clusters.set(0, new Cluster("orders", false, false, clusters.get(0).status()));
+        assertThat(worst().severity()).isEqualTo(Severity.OK);
+    }
+
+    @Test
+    void when_a_blocker_is_the_condition_then_it_is_one_problem() {
+        automatic(Condition.FAILOVER_UNAVAILABLE, PAUSED);
+        assertThat(Headline.of(nodes, clusters).problems()).hasSize(1);
     }
 
     @Test
     void when_a_master_is_dead_then_the_headline_ends_with_the_command_of_its_condition() {
         clusters.add(cluster("billing", Condition.DEAD_MASTER));
         expect(Severity.CRITICAL, "billing has no working master");
-        Status status = clusters.get(1).status().orElseThrow();
-        assertThat(worst().command()).isNotEmpty().isEqualTo(status.command("billing"));
+        ClusterStatus status = clusters.get(1).status().orElseThrow();
+        assertThat(worst().command()).isNotEmpty().isEqualTo(status.command());
         assertThat(worst().advice()).isEqualTo(status.message() + ". Run: " + worst().command());
     }
 
@@ -103,7 +153,9 @@ class HeadlineTest {
     void when_the_keys_are_empty_then_there_is_no_working_master_whatever_the_condition() {
         for (Condition condition : List.of(Condition.NONE, Condition.NO_REPLICA)) {
             clusters.set(
-                    0, new Cluster("orders", true, cluster("orders", condition).status()));
+                    0,
+                    new Cluster(
+                            "orders", true, false, cluster("orders", condition).status()));
             expect(Severity.CRITICAL, "orders has no working master");
             assertThat(worst().command()).isNotEmpty();
         }

@@ -5,13 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.OpenApi.Operation;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.daemon.reparent.FakeDatabase;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.List;
@@ -197,15 +197,24 @@ class OpenApiTest {
                     "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
                     200);
             call(node, "POST", orders + "/acknowledge", "", 200);
+            call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
             for (String path : List.of(orders + "/maintenance/" + three.address(), orders + "/pause", "/v1/pause")) {
                 call(node, "DELETE", path, "", 200);
             }
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
-            awaitTopology(node, "/candidate", two.address().toString());
+            awaitTopology(node, "/readiness/candidate", two.address().toString());
             call(node, "POST", orders + "/promotion", "{'master':'" + one.address() + "'}", 200);
-            call(node, "POST", orders + "/switchover", "{'dryRun':true}", 200);
+            assertThat(call(node, "POST", orders + "/switchover", "{'dryRun':true}", 200)
+                            .at("/readiness/ready")
+                            .asBoolean())
+                    .isTrue();
+            assertThat(call(node, "PATCH", orders, "{'prefer':['" + three.address() + "']}", 200)
+                            .at("/cluster/readiness/candidate")
+                            .asText())
+                    .as("assessed after the write")
+                    .isEqualTo(three.address().toString());
             assertThat(call(node, "POST", orders + "/switchover", "{'candidate':'db9:1'}", 409)
                             .path("blockers"))
                     .isNotEmpty();

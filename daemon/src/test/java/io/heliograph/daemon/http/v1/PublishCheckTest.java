@@ -3,10 +3,10 @@ package io.heliograph.daemon.http.v1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
-import io.heliograph.daemon.reparent.FakeDatabase;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -211,7 +211,7 @@ class SettingsApiTest {
     @Test
     void when_automatic_failover_is_suspended_then_only_its_own_option_ends_that() {
         enableAutoFailover();
-        node.masters.suspendFailover("orders");
+        node.commit(new io.heliograph.command.Command.SuspendFailover("orders"));
         assertThat(configure("'prefer':['db2:3306']").path("suspended").asBoolean())
                 .isTrue();
         assertThat(call("PATCH", ORDERS, "'autoFailover':true").status()).isEqualTo(409);

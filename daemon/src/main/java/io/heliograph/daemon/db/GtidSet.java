@@ -1,0 +1,236 @@
+package io.heliograph.daemon.db;
+
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable, thread-safe set of transactions, written like MySQL's {@code gtid_executed}: {@code ORIGIN:1-5:7,ORIGIN:1-9} (MySQL manual,
+ * "GTID Format and Storage"). For MariaDB, an origin is {@code DOMAIN-SERVER_ID}. PostgreSQL has one origin, its system identifier, and
+ * counts WAL bytes. The text is parsed on first use.
+ */
+public final class GtidSet {
+
+    /** The empty set, also used for a server without GTIDs. */
+    public static final GtidSet NONE = new GtidSet("");
+
+    private @Nullable String text;
+    private volatile @Nullable Map<String, List<long[]>> origins;
+    /** This set, plus the superseded transactions that {@link #having} added. */
+    private final GtidSet all;
+
+    private GtidSet(String text) {
+        this.text = text;
+        this.all = this;
+    }
+
+    private GtidSet(Map<String, List<long[]>> origins, @Nullable GtidSet all) {
+        this.origins = origins;
+        this.all = Objects.requireNonNullElse(all, this);
+    }
+
+    /** Never throws: a malformed text gives an empty set. */
+    @JsonCreator
+    public static GtidSet parse(String text) {
+        return text.isEmpty() ? NONE : new GtidSet(text);
+    }
+
+    /** Parses MariaDB GTIDs, {@code DOMAIN-SERVER-NUMBER} separated by commas. Each one implies all lower numbers of its origin. */
+    public static GtidSet ofMariaDb(String gtids) {
+        return parse(Arrays.stream(gtids.split(","))
+                .map(String::strip)
+                .filter(gtid -> !gtid.isEmpty())
+                .map(gtid ->
+                        gtid.substring(0, gtid.lastIndexOf('-')) + ":1-" + gtid.substring(gtid.lastIndexOf('-') + 1))
+                .distinct()
+                .collect(Collectors.joining(",")));
+    }
+
+    /** For each origin, the transactions from 1 to the given number. */
+    public static GtidSet upTo(Map<String, Long> last) {
+        Map<String, List<long[]>> origins = new HashMap<>();
+        last.forEach((origin, number) -> origins.put(origin, List.of(new long[] {1, number})));
+        return new GtidSet(origins, null);
+    }
+
+    /**
+     * This set, extended by transactions that count only when it is the container in {@link #contains} or the argument of {@link
+     * #subtract}. MariaDB's position omits earlier masters, although the server has their transactions.
+     */
+    GtidSet having(GtidSet others) {
+        return others.isEmpty() ? this : new GtidSet(origins(), union(others));
+    }
+
+    public GtidSet union(GtidSet other) {
+        if (isEmpty() || other.isEmpty()) {
+            return isEmpty() ? other : this;
+        }
+        Map<String, List<long[]>> both = new HashMap<>(origins());
+        other.origins()
+                .forEach((origin, intervals) -> both.merge(origin, intervals, (one, two) -> {
+                    List<long[]> joined = new ArrayList<>(one);
+                    joined.addAll(two);
+                    return sorted(joined);
+                }));
+        return new GtidSet(both, null);
+    }
+
+    /** The transactions that originated on the server with this id. */
+    public GtidSet of(String id) {
+        // MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id
+        return only(origin -> origin.equals(id) || origin.startsWith(id + ":") || origin.endsWith("-" + id));
+    }
+
+    private GtidSet only(Predicate<String> wanted) {
+        Map<String, List<long[]>> some = new HashMap<>(origins());
+        some.keySet().removeIf(wanted.negate());
+        return new GtidSet(some, null);
+    }
+
+    private Map<String, List<long[]>> origins() {
+        Map<String, List<long[]>> known = origins;
+        if (known == null) {
+            known = read(Objects.requireNonNull(text));
+            origins = known;
+        }
+        return known;
+    }
+
+    private static Map<String, List<long[]>> read(String text) {
+        Map<String, List<long[]>> origins = new HashMap<>();
+        try {
+            for (String each : text.split(",")) {
+                String[] parts = each.strip().split(":");
+                String origin = parts[0];
+                for (int i = 1; i < parts.length; i++) {
+                    int dash = parts[i].indexOf('-');
+                    if (!Character.isDigit(parts[i].charAt(0))) {
+                        origin = parts[0] + ':' + parts[i]; // a tag of MySQL
+                    } else {
+                        origins.computeIfAbsent(origin, unused -> new ArrayList<>())
+                                .add(interval(
+                                        Long.parseLong(dash < 0 ? parts[i] : parts[i].substring(0, dash)),
+                                        Long.parseLong(parts[i].substring(dash + 1))));
+                    }
+                }
+            }
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
+            return Map.of();
+        }
+        origins.replaceAll((origin, intervals) -> sorted(intervals));
+        return origins;
+    }
+
+    private static long[] interval(long first, long last) {
+        if (last == Long.MAX_VALUE) {
+            throw new NumberFormatException("sequence number out of range");
+        }
+        return new long[] {first, Math.max(last, first - 1)};
+    }
+
+    /** In ascending order, and without overlaps. */
+    private static List<long[]> sorted(List<long[]> intervals) {
+        List<long[]> sorted = new ArrayList<>();
+        intervals.sort(Comparator.comparingLong(interval -> interval[0]));
+        for (long[] each : intervals) {
+            long[] last = sorted.isEmpty() ? null : sorted.get(sorted.size() - 1);
+            if (last != null && each[0] <= last[1]) {
+                sorted.set(sorted.size() - 1, new long[] {last[0], Math.max(last[1], each[1])});
+            } else {
+                sorted.add(each);
+            }
+        }
+        return sorted;
+    }
+
+    public boolean isEmpty() {
+        return origins().isEmpty();
+    }
+
+    /** Whether the other set is a subset of this one, like MySQL's {@code GTID_SUBSET(other, this)}. */
+    public boolean contains(GtidSet other) {
+        return other.subtract(this).isEmpty();
+    }
+
+    /** The transactions that are in this set but not in the other one, like MySQL's {@code GTID_SUBTRACT}. */
+    public GtidSet subtract(GtidSet other) {
+        Map<String, List<long[]>> rest = new HashMap<>();
+        Map<String, List<long[]>> theirs = other.all.origins();
+        origins().forEach((origin, intervals) -> {
+            List<long[]> cuts = theirs.getOrDefault(origin, List.of());
+            List<long[]> left = new ArrayList<>();
+            int next = 0;
+            for (long[] each : intervals) {
+                long first = each[0];
+                while (next < cuts.size() && cuts.get(next)[1] < first) {
+                    next++;
+                }
+                for (int i = next; i < cuts.size() && cuts.get(i)[0] <= each[1]; i++) {
+                    if (first < cuts.get(i)[0]) {
+                        left.add(new long[] {first, cuts.get(i)[0] - 1});
+                    }
+                    first = cuts.get(i)[1] + 1;
+                }
+                if (first <= each[1]) {
+                    left.add(new long[] {first, each[1]});
+                }
+            }
+            if (!left.isEmpty()) {
+                rest.put(origin, left);
+            }
+        });
+        return new GtidSet(rest, null);
+    }
+
+    /** In the format of MySQL. */
+    @Override
+    @JsonValue
+    public String toString() {
+        String known = text;
+        if (known == null) {
+            known = origins().entrySet().stream()
+                    .map(each -> each.getKey()
+                            + each.getValue().stream()
+                                    .map(interval -> ":" + interval[0] + "-" + interval[1])
+                                    .collect(Collectors.joining()))
+                    .sorted()
+                    .collect(Collectors.joining(","));
+            text = known;
+        }
+        return known;
+    }
+
+    /** Number of transactions. */
+    public long size() {
+        return origins().values().stream()
+                .flatMap(List::stream)
+                .mapToLong(each -> each[1] - each[0] + 1)
+                .sum();
+    }
+
+    /** Whether both sets are non-empty and share no origin, so that they come from different clusters. */
+    public boolean isUnrelatedTo(GtidSet other) {
+        return !all.isEmpty()
+                && !other.all.isEmpty()
+                && all.origins().keySet().stream().noneMatch(other.all.origins()::containsKey);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof GtidSet set && toString().equals(set.toString());
+    }
+
+    @Override
+    public int hashCode() {
+        return toString().hashCode();
+    }
+}

@@ -1,0 +1,401 @@
+package io.heliograph.daemon.db;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one probe of a database server: identity, GTID sets, role, replication sources and settings. Monitoring and reparenting use
+ * the same query. Immutable; the nodes exchange it as JSON.
+ *
+ * @param id {@code server_uuid} of MySQL, {@code server_id} of MariaDB, or {@code system_identifier} of PostgreSQL, which all servers of a
+ *     cluster share; empty if unknown. MariaDB's is unique only within one replication topology
+ * @param run identifies the server process: its start time by the server's clock, compared only for equality; empty if unknown
+ * @param starts sequence number of MariaDB's current binary log file, which increases with every restart on the same data; 0 if unknown
+ * @param timeline PostgreSQL's timeline ID, which increases with each promotion; 0 for other databases
+ * @param position {@code gtid_executed} of MySQL, {@code gtid_current_pos} of MariaDB, or the WAL position of PostgreSQL
+ * @param history MariaDB's {@code gtid_binlog_state} and {@code gtid_slave_pos}, which also list earlier masters; otherwise empty
+ * @param received opaque position of the receiver in its source's log; changes while the source sends
+ * @param replicas number of connected replicas; -1 if unknown
+ * @param isWritable whether it accepts writes
+ * @param sources the servers that it replicates from; usually at most one
+ * @param replicationBlockers why it cannot be repointed to another master. In this list and the next two, each entry continues a sentence
+ *     whose subject is the server
+ * @param promotionBlockers why it cannot be promoted
+ * @param failoverWarnings settings that would make an automatic failover slow, or let it lose transactions
+ * @param blockedWrites clients whose writes hang; null for none
+ * @param settings the MySQL or MariaDB variables that reparenting depends on, plus {@code version} and this node's {@code account}
+ */
+@JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
+public record ServerStatus(
+        String id,
+        String run,
+        int starts,
+        int timeline,
+        GtidSet position,
+        GtidSet history,
+        String received,
+        int replicas,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isWritable,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Source> sources,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replicationBlockers,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> promotionBlockers,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failoverWarnings,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable BlockedWrites blockedWrites,
+        @JsonIgnore Map<String, String> settings) {
+
+    /** Placeholder for a server that has not been probed successfully. */
+    public static final ServerStatus UNKNOWN = of("", "", GtidSet.NONE);
+
+    private static final long DAY_MILLIS = 86_400_000;
+
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
+    /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
+    private static final int MAX_NET_TIMEOUT_SECONDS = 10;
+
+    /**
+     * Clients whose writes hang on a reachable server.
+     *
+     * @param seconds the longest wait
+     */
+    public record BlockedWrites(Cause cause, int clients, int seconds) {
+
+        /** In order of precedence: if several apply, the first one is reported. */
+        public enum Cause {
+            FULL_DISK("its disk is full"),
+            SEMI_SYNC_ACK("too few replicas send a semi-sync ACK"),
+            LOCK("a connection holds a global read lock or backup lock"),
+            COMMIT("commits to its binary log hang");
+
+            private final String text;
+
+            Cause(String text) {
+                this.text = text;
+            }
+        }
+
+        @Override
+        public String toString() {
+            return clients + (clients == 1 ? " write has" : " writes have") + " waited for " + seconds + " s, because "
+                    + cause.text;
+        }
+    }
+
+    /**
+     * One replication source of a server.
+     *
+     * @param id the source's {@link ServerStatus#id}; empty if unknown
+     * @param host host name or IP address as configured on the replica; empty if unknown
+     * @param isReceiving whether the receiver (I/O) thread is connected, and the applier has not stopped with an error
+     * @param isStarted whether the receiver thread is running or connecting
+     * @param isApplying whether the applier (SQL) thread is running
+     * @param lagSeconds replication lag as the replica reports it; -1 if unknown
+     * @param retrieved the transactions that the receiver has written to the relay log
+     * @param error the last error of the receiver or applier; empty if none is reported
+     */
+    public record Source(
+            String id,
+            String host,
+            int port,
+            boolean isReceiving,
+            boolean isStarted,
+            boolean isApplying,
+            int lagSeconds,
+            @JsonIgnore GtidSet retrieved,
+            String error) {
+
+        /** The JSON between nodes omits {@code retrieved}. */
+        public Source {
+            retrieved = Objects.requireNonNullElse(retrieved, GtidSet.NONE);
+        }
+
+        public static Source of(String id, String host, int port, boolean isReceiving) {
+            return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "");
+        }
+    }
+
+    /** The JSON between nodes omits empty lists and the settings. */
+    public ServerStatus {
+        sources = Objects.requireNonNullElse(sources, List.of());
+        replicationBlockers = Objects.requireNonNullElse(replicationBlockers, List.of());
+        promotionBlockers = Objects.requireNonNullElse(promotionBlockers, List.of());
+        failoverWarnings = Objects.requireNonNullElse(failoverWarnings, List.of());
+        settings = Objects.requireNonNullElse(settings, Map.of());
+    }
+
+    /** A status with identity and GTID sets only. */
+    public static ServerStatus of(String id, String run, int starts, int timeline, GtidSet position, GtidSet history) {
+        return new ServerStatus(
+                id, run, starts, timeline, position, history, "", -1, false, List.of(), List.of(), List.of(), List.of(),
+                null, Map.of());
+    }
+
+    public static ServerStatus of(String id, String run, GtidSet position) {
+        return of(id, run, 0, 0, position, GtidSet.NONE);
+    }
+
+    /** Keeps only the identity and the GTID sets. */
+    public ServerStatus withoutRole() {
+        return of(id, run, starts, timeline, position, history);
+    }
+
+    public ServerStatus with(boolean writable, List<Source> from) {
+        return new ServerStatus(
+                id,
+                run,
+                starts,
+                timeline,
+                position,
+                history,
+                received,
+                replicas,
+                writable,
+                from,
+                replicationBlockers,
+                promotionBlockers,
+                failoverWarnings,
+                blockedWrites,
+                settings);
+    }
+
+    private ServerStatus with(List<String> found, @Nullable BlockedWrites clients) {
+        return new ServerStatus(
+                id,
+                run,
+                starts,
+                timeline,
+                position,
+                history,
+                received,
+                replicas,
+                isWritable,
+                sources,
+                replicationBlockers,
+                promotionBlockers,
+                found,
+                clients,
+                settings);
+    }
+
+    public ServerStatus with(@Nullable BlockedWrites clients) {
+        return with(failoverWarnings, clients);
+    }
+
+    /** The transactions that the server has committed. */
+    public GtidSet executed() {
+        return position.having(history);
+    }
+
+    /** The executed transactions, plus those that wait in the relay log. */
+    public GtidSet retrieved() {
+        return sources.isEmpty()
+                ? executed()
+                : position.union(sources.get(0).retrieved()).having(history);
+    }
+
+    /** The part of {@link #position} that originated on this server. */
+    public GtidSet originated() {
+        return position.of(id);
+    }
+
+    /** Like {@link #originated}, but includes MariaDB transactions that another server's have superseded in the position. */
+    public GtidSet everOriginated() {
+        return history.isEmpty() ? originated() : history.of(id);
+    }
+
+    /** Replication lag behind the first source; -1 if unknown. */
+    public int lagSeconds() {
+        return sources.isEmpty() ? -1 : sources.get(0).lagSeconds();
+    }
+
+    /** Whether both replication threads are started for every source. The receiver may still be connecting. */
+    public boolean isReplicating() {
+        return !sources.isEmpty() && sources.stream().allMatch(source -> source.isStarted() && source.isApplying());
+    }
+
+    /** Whether its settings allow it to become the master. */
+    public boolean isPromotable() {
+        return replicationBlockers.isEmpty() && promotionBlockers.isEmpty();
+    }
+
+    /** Whether both statuses come from the same server process. */
+    public boolean isSameRun(ServerStatus other) {
+        return run.equals(other.run) && (id.isEmpty() || other.id.isEmpty() || id.equals(other.id));
+    }
+
+    /** Whether this is the same process as {@code before}, or a restarted one that has lost no transaction. */
+    public boolean continues(ServerStatus before) {
+        return run.equals(before.run)
+                || (executed().contains(before.position)
+                        // MySQL without GTIDs has only its server_uuid
+                        && (!before.position.isEmpty() || before.id.isEmpty() || before.id.equals(id))
+                        && isStartedAfter(before));
+    }
+
+    /** Whether it is the same server as before, although it may have lost transactions. */
+    public boolean isSameServerAs(ServerStatus before) {
+        return !before.id.isEmpty()
+                && before.id.equals(id)
+                && isStartedAfter(before)
+                && !before.executed().isUnrelatedTo(executed());
+    }
+
+    private boolean isStartedAfter(ServerStatus before) {
+        return before.starts == 0 || starts == 0 || starts > before.starts;
+    }
+
+    /** Whether the process, writability, sources and the presence of blocked writes are unchanged. */
+    public boolean hasRoleOf(ServerStatus before) {
+        return isWritable == before.isWritable
+                && (blockedWrites == null) == (before.blockedWrites == null)
+                && isSameRun(before)
+                && role().equals(before.role());
+    }
+
+    /** Whether it is configured to replicate from the same addresses as the other one, and from at least one. */
+    public boolean hasSourcesOf(ServerStatus other) {
+        return !sources.isEmpty() && addresses().equals(other.addresses());
+    }
+
+    private List<String> addresses() {
+        return sources.stream()
+                .map(source -> source.host() + " " + source.port())
+                .toList();
+    }
+
+    private List<Source> role() {
+        return sources.stream()
+                .map(source -> Source.of(source.id, source.host, source.port, source.isReceiving))
+                .toList();
+    }
+
+    // ---- semi-synchronous replication
+
+    /** The name of a semi-sync variable on this server. MySQL 8.0.26 added plugins that say source and replica for master and slave. */
+    public String semiSyncVariable(boolean isSource, String setting) {
+        String newer = "rpl_semi_sync_" + (isSource ? "source_" : "replica_") + setting;
+        return settings.containsKey(newer) ? newer : "rpl_semi_sync_" + (isSource ? "master_" : "slave_") + setting;
+    }
+
+    public static boolean isOn(@Nullable String setting) {
+        return setting != null && List.of("1", "ON").contains(setting.toUpperCase(Locale.ROOT));
+    }
+
+    /** Whether both semi-sync plugins, source and replica, are available. */
+    public boolean supportsSemiSync() {
+        return settings.containsKey(semiSyncVariable(true, "enabled"))
+                && settings.containsKey(semiSyncVariable(false, "enabled"));
+    }
+
+    /** Whether it is configured to send semi-sync ACKs to its source. */
+    public boolean isSemiSyncReplica() {
+        return isOn(settings.get(semiSyncVariable(false, "enabled")));
+    }
+
+    /** Whether it is configured to wait for semi-sync ACKs before a commit returns. */
+    public boolean isSemiSyncMaster() {
+        return isOn(settings.get(semiSyncVariable(true, "enabled")));
+    }
+
+    /** How long a commit waits for an ACK. MariaDB's maximum, the largest unsigned long, becomes {@link Long#MAX_VALUE}. */
+    public long semiSyncTimeoutMillis() {
+        long millis = Long.parseUnsignedLong(settings.getOrDefault(semiSyncVariable(true, "timeout"), "10000"));
+        return millis < 0 ? Long.MAX_VALUE : millis;
+    }
+
+    /** The name of the variable for the number of ACKs that a commit needs. MariaDB has none, and always needs one. */
+    public String ackCountVariable() {
+        return settings.containsKey("rpl_semi_sync_source_enabled")
+                ? "rpl_semi_sync_source_wait_for_replica_count"
+                : "rpl_semi_sync_master_wait_for_slave_count";
+    }
+
+    public int requiredAcks() {
+        return Integer.parseInt(settings.getOrDefault(ackCountVariable(), "1"));
+    }
+
+    /** The number of ACKs that a commit waits for with a timeout of at least a day, which fences an isolated master; otherwise 0. */
+    public int fencingAcks() {
+        return isSemiSyncMaster() && semiSyncTimeoutMillis() >= DAY_MILLIS ? Math.max(1, requiredAcks()) : 0;
+    }
+
+    /** Computes {@link #failoverWarnings} for the server's current role. */
+    public ServerStatus withFailoverWarnings() {
+        List<String> found = new ArrayList<>();
+        if (!sources.isEmpty() && hasLongNetTimeout()) {
+            found.add("needs " + netTimeoutSeconds() + " s to detect a dead master; set " + netTimeoutVariable()
+                    + " to a few seconds");
+        } else if (sources.isEmpty() && !isSemiSyncMaster()) {
+            found.add("can lose committed transactions: semi-synchronous replication is off");
+        } else if (sources.isEmpty()) {
+            String waitPoint = semiSyncVariable(true, "wait_point");
+            if (fencingAcks() == 0) {
+                found.add("would fall back to asynchronous replication when isolated: "
+                        + semiSyncVariable(true, "timeout") + " is below a day");
+            }
+            if (!"AFTER_SYNC".equals(settings.get(waitPoint))) {
+                found.add("exposes transactions before a replica has them: " + waitPoint + " is not AFTER_SYNC");
+            }
+            String waitNoReplica = waitNoReplicaVariable();
+            if (!isOn(settings.getOrDefault(waitNoReplica, "1"))) {
+                found.add("would fall back to asynchronous replication when no replica is connected: " + waitNoReplica
+                        + " is off");
+            }
+        }
+        return with(found, blockedWrites);
+    }
+
+    /** The name of the variable that keeps commits waiting while no replica is connected. */
+    public String waitNoReplicaVariable() {
+        return settings.containsKey("rpl_semi_sync_source_enabled")
+                ? "rpl_semi_sync_source_wait_no_replica"
+                : "rpl_semi_sync_master_wait_no_slave";
+    }
+
+    /** Whether, as a replica, it would take too long to detect a dead master. */
+    public boolean hasLongNetTimeout() {
+        return netTimeoutSeconds() > MAX_NET_TIMEOUT_SECONDS;
+    }
+
+    public String netTimeoutVariable() {
+        return isMariaDb() ? "slave_net_timeout" : "replica_net_timeout";
+    }
+
+    private int netTimeoutSeconds() {
+        return Integer.parseInt(
+                settings.getOrDefault("slave_net_timeout", settings.getOrDefault("replica_net_timeout", "60")));
+    }
+
+    // ---- version
+
+    public boolean isMariaDb() {
+        return settings.getOrDefault("version", "").contains("MariaDB");
+    }
+
+    /** Major and minor version, such as 10.11. */
+    public String version() {
+        int[] numbers = numbers(settings.getOrDefault("version", ""));
+        return numbers.length == 0 ? "" : numbers[0] + "." + numbers[1];
+    }
+
+    public static boolean isOlder(String one, String other) {
+        return !one.equals(other) && Arrays.compare(numbers(one), numbers(other)) < 0;
+    }
+
+    /** Major and minor version: {@code [10, 11]} for {@code 10.11.6-MariaDB}. */
+    private static int[] numbers(String version) {
+        Matcher found = VERSION.matcher(version);
+        return found.lookingAt()
+                ? new int[] {Integer.parseInt(found.group(1)), Integer.parseInt(found.group(2))}
+                : new int[0];
+    }
+}

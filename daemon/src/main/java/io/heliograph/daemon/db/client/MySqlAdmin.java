@@ -1,0 +1,913 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An admin connection to one MySQL or MariaDB server: queries its status, and runs {@link Operation}s.
+ *
+ * <p><b>Lock:</b> only the connection that holds the user-level lock {@value #LOCK} changes the server. A new leader kills the previous
+ * leader's connection to take the lock.
+ *
+ * <p><b>Threads:</b> methods are synchronized and block, except {@link #last} and {@link #close}.
+ */
+public final class MySqlAdmin implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MySqlAdmin.class);
+    private static final String LOCK = "heliograph";
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    /** For statements that can wait for locks or for replication threads. */
+    private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
+    /** After this time, a pending {@code set global read_only} has taken its lock, so that new writes queue behind it. */
+    private static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
+    /** How long the test channel may take to connect. */
+    private static final Duration TEST_CONNECT_TIMEOUT = Duration.ofSeconds(3);
+    /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
+    private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
+    /** The {@code replica_net_timeout} for repointed semi-sync replicas, so that they detect a dead master quickly. */
+    private static final String NET_TIMEOUT_SECONDS = "4";
+
+    /** Maximum number of client connections per query of the process list. */
+    private static final int MAX_CLIENTS = 1_000;
+    /** Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole group. */
+    private static final String WAITS_FOR_ACK = "state like 'Waiting for semi-sync%'";
+
+    private static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
+            + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
+
+    private static final List<String> MARIADB_PRIVILEGES = List.of(
+            "SLAVE MONITOR",
+            "REPLICATION SLAVE ADMIN",
+            "REPLICATION MASTER ADMIN",
+            "READ_ONLY ADMIN",
+            "CONNECTION ADMIN",
+            "PROCESS",
+            "RELOAD");
+    /** Only the preflight checks need this privilege. */
+    private static final String MARIADB_PREFLIGHT_PRIVILEGE = "BINLOG MONITOR";
+
+    private static final List<String> MYSQL_PRIVILEGES = List.of(
+            "REPLICATION CLIENT",
+            "REPLICATION_SLAVE_ADMIN",
+            "SYSTEM_VARIABLES_ADMIN",
+            "CONNECTION_ADMIN",
+            "PROCESS",
+            "RELOAD");
+    /** Required only on a server that runs scheduled events. */
+    private static final List<String> MARIADB_EVENT_PRIVILEGES = List.of("EVENT", "SET USER");
+
+    private static final List<String> MYSQL_EVENT_PRIVILEGES = List.of("EVENT", "SET_ANY_DEFINER", "SYSTEM_USER");
+    /** The MySQL version that introduced {@code SET_ANY_DEFINER}, {@code DISABLE ON REPLICA} and {@code SHOW BINARY LOG STATUS}. */
+    private static final String MYSQL_NEW_SYNTAX = "8.2";
+
+    private static final String LOCK_WAIT_TIMEOUT_ERROR = "1205";
+
+    private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
+
+    /** A request to a server, which can fail. */
+    @FunctionalInterface
+    public interface Request<T> {
+        T send() throws ServerError, IOException;
+
+        /** Sends the request, and returns a failure as a value. */
+        static <T> Outcome<T> outcomeOf(Request<T> request) {
+            try {
+                return Outcome.ok(request.send());
+            } catch (NotSent e) {
+                return Outcome.failed(Outcome.State.NOT_SENT, String.valueOf(e.getMessage()));
+            } catch (IOException e) {
+                return Outcome.failed(Outcome.State.UNREACHABLE, String.valueOf(e.getMessage()));
+            } catch (ServerError e) {
+                return Outcome.failed(Outcome.State.ERROR, String.valueOf(e.getMessage()));
+            } catch (RuntimeException e) {
+                return Outcome.failed(Outcome.State.ERROR, "invalid response: " + e.getMessage());
+            }
+        }
+    }
+
+    /** This node did not send a statement. */
+    private static final class NotSent extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        NotSent(String message) {
+            super(message);
+        }
+    }
+
+    private final HostPort address;
+    private final DatabaseProbe probe;
+    private final boolean isLocking;
+    private final Supplier<@Nullable ReplicationLogin> replication;
+
+    private volatile @Nullable ServerSession session;
+    private volatile boolean isClosed;
+    private volatile ServerStatus last = ServerStatus.UNKNOWN;
+
+    /** The running or last operation. */
+    private @Nullable Operation<?> operation;
+    /** Whether that operation is still wanted. Checked before each statement, because the previous one can have taken long. */
+    private BooleanSupplier guard = () -> true;
+    /** The statements of that operation with their outcomes, so that its retries do not repeat them in the log. */
+    private final Set<String> logged = new HashSet<>();
+    /** Clients that were committing at the previous call of {@link #committingClient}. */
+    private Set<String> committing = Set.of();
+
+    /**
+     * @param isLocking whether to take the lock; false for a connection that does not change the server's role
+     * @param replication supplies the replication user, or null if this node has none
+     */
+    public MySqlAdmin(
+            HostPort address,
+            DatabaseProbe probe,
+            boolean isLocking,
+            Supplier<@Nullable ReplicationLogin> replication) {
+        this.address = address;
+        this.probe = probe;
+        this.isLocking = isLocking;
+        this.replication = replication;
+    }
+
+    // ---- connection
+
+    private List<Map<String, String>> run(String sql) throws ServerError, IOException {
+        return session().run(sql, TIMEOUT);
+    }
+
+    /** A locking connection is never replaced here: another leader may have changed the server since the last {@link #status}. */
+    private ServerSession session() throws ServerError, IOException {
+        ServerSession open = session;
+        if (open != null && open.isOpen()) {
+            return open;
+        }
+        if (isLocking) {
+            throw new NotSent("the connection that held the lock is closed");
+        }
+        return reconnect();
+    }
+
+    private ServerSession reconnect() throws ServerError, IOException {
+        ServerSession open = connect();
+        session = open;
+        if (isClosed) {
+            open.close();
+            throw new NotSent("the connection is closed");
+        }
+        if (isLocking) {
+            lock(open);
+        }
+        return open;
+    }
+
+    private ServerSession connect() throws ServerError, IOException {
+        try {
+            return probe.openSession(address.host(), address.port()).get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof ServerError error) {
+                throw error;
+            }
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            String message = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+            throw cause instanceof CancellationException ? new NotSent(message) : new IOException(message, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NotSent("this node is shutting down");
+        }
+    }
+
+    private void lock(ServerSession open) throws ServerError, IOException {
+        if (!tryLock(open, 0)) {
+            String owner = open.run("select is_used_lock('" + LOCK + "') as owner", TIMEOUT)
+                    .get(0)
+                    .get("owner");
+            if (owner != null) {
+                kill(open, owner);
+                LOG.info("{}: killed the previous leader's connection to take its lock", address);
+            }
+            if (!tryLock(open, 2)) {
+                throw new ServerError("", "another node holds the reparent lock");
+            }
+        }
+    }
+
+    private static boolean tryLock(ServerSession open, int seconds) throws ServerError, IOException {
+        return "1"
+                .equals(open.run("select get_lock('" + LOCK + "', " + seconds + ") as done", TIMEOUT)
+                        .get(0)
+                        .get("done"));
+    }
+
+    private static void kill(ServerSession via, String id) throws IOException {
+        try {
+            via.run("kill " + id, TIMEOUT);
+        } catch (ServerError e) {
+            // already disconnected
+        }
+    }
+
+    private void disconnect() {
+        ServerSession open = session;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /** Closes the connection for good, and so ends a running operation. Does not block. */
+    @Override
+    public void close() {
+        isClosed = true;
+        disconnect();
+    }
+
+    // ---- queries
+
+    /** Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure. */
+    public synchronized ServerStatus status() throws ServerError, IOException {
+        try {
+            ServerSession open = session;
+            if (open == null || !open.isOpen()) {
+                reconnect();
+            }
+            return refresh();
+        } catch (IOException | ServerError | RuntimeException e) {
+            disconnect();
+            throw e;
+        }
+    }
+
+    private ServerStatus refresh() throws ServerError, IOException {
+        last = session().status(TIMEOUT);
+        return last;
+    }
+
+    /** The result of the last successful probe. */
+    public ServerStatus last() {
+        return last;
+    }
+
+    /**
+     * The {@code grant} statement for the privileges that this node's user lacks; empty if it has all.
+     *
+     * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
+     */
+    public synchronized String missingPrivileges(boolean isFailover) throws ServerError, IOException {
+        boolean isMariaDb = last.isMariaDb();
+        String roles = isMariaDb
+                ? "NONE"
+                : run("select current_role() as roles").get(0).getOrDefault("roles", "NONE");
+        Set<String> privileges = new TreeSet<>();
+        for (Map<String, String> row :
+                run("show grants" + (roles.equals("NONE") ? "" : " for current_user() using " + roles))) {
+            for (String text : row.values()) {
+                Matcher grant = GRANT.matcher(text);
+                if (grant.matches()) {
+                    privileges.addAll(List.of(grant.group(1).split(", *")));
+                }
+            }
+        }
+        List<String> needed = new ArrayList<>(isMariaDb ? MARIADB_PRIVILEGES : MYSQL_PRIVILEGES);
+        if (isMariaDb && !isFailover) {
+            needed.add(MARIADB_PREFLIGHT_PRIVILEGE);
+        }
+        if (runsEvents()) {
+            needed.addAll(isMariaDb ? MARIADB_EVENT_PRIVILEGES : MYSQL_EVENT_PRIVILEGES);
+            if (!isMariaDb && ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX)) {
+                needed.replaceAll(privilege -> privilege.equals("SET_ANY_DEFINER") ? "SET_USER_ID" : privilege);
+            }
+        }
+        needed.removeAll(privileges);
+        if (needed.isEmpty() || privileges.contains("ALL PRIVILEGES")) {
+            return "";
+        }
+        String user = run("select current_user() as me").get(0).getOrDefault("me", "");
+        return "grant " + String.join(", ", needed).toLowerCase(Locale.ROOT) + " on *.* to '" + user.replace("@", "'@'")
+                + "'";
+    }
+
+    /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */
+    private synchronized boolean runsEvents() throws ServerError, IOException {
+        return !run("select id from information_schema.processlist"
+                        + " where user = 'event_scheduler' and state = 'Waiting for next activation' limit 1")
+                .isEmpty();
+    }
+
+    /** Why the master's scheduled events would not run here; empty if they would. On MariaDB, enabling the scheduler needs SUPER. */
+    public synchronized String eventBlocker(MySqlAdmin master) throws ServerError, IOException {
+        return master.runsEvents()
+                        && !"ON"
+                                .equals(run("select @@global.event_scheduler as scheduler")
+                                        .get(0)
+                                        .get("scheduler"))
+                ? address + " would not run scheduled events: set event_scheduler = on, in its configuration file, too"
+                : "";
+    }
+
+    /** The number of connected semi-sync replicas. */
+    public synchronized int semiSyncReplicas() throws ServerError, IOException {
+        return run("show global status like 'Rpl_semi_sync%_clients'").stream()
+                .mapToInt(row -> Integer.parseInt(row.getOrDefault("Value", "0")))
+                .sum();
+    }
+
+    /** The values of {@code binlog_do_db} and {@code binlog_ignore_db}; empty if the binary log is not filtered. */
+    public synchronized String binlogFilter() throws ServerError, IOException {
+        boolean isNew = !last.isMariaDb() && !ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX);
+        return run(isNew ? "show binary log status" : "show master status").stream()
+                .map(row -> row.getOrDefault("Binlog_Do_DB", "") + row.getOrDefault("Binlog_Ignore_DB", ""))
+                .collect(Collectors.joining());
+    }
+
+    /**
+     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. The server samples its process list for 1.2
+     * s, because heartbeat tools connect only briefly. Connections that have been idle for five minutes are ignored. Finds none unless this
+     * node's user may read the privilege tables.
+     */
+    public synchronized List<String> privilegedClients() throws ServerError, IOException {
+        if (!last.isMariaDb()) {
+            return List.of();
+        }
+        run("begin not atomic declare finish datetime(3) default sysdate(3) + interval 1200000 microsecond;"
+                + " set @found = '', @users = (select group_concat(distinct substring_index(substr(grantee, 2), '''@', 1))"
+                + " from information_schema.user_privileges where replace(privilege_type, '_', ' ') = 'READ ONLY ADMIN');"
+                + " while @users <> '' and sysdate(3) < finish do"
+                + " set @found = concat_ws('|', @found, (select group_concat(user, '@', host, ' (connection ', id, ')'"
+                + " separator '|') from information_schema.processlist"
+                + " where find_in_set(user, @users) and user <> substring_index(user(), '@', 1)"
+                + " and not (command = 'Sleep' and time > 300)"
+                + " and locate(concat('(connection ', id, ')'), @found) = 0));"
+                + " do sleep(0.002); end while; end");
+        return Stream.of(run("select @found as clients")
+                        .get(0)
+                        .getOrDefault("clients", "")
+                        .split("\\|"))
+                .filter(client -> !client.isEmpty())
+                .toList();
+    }
+
+    // ---- preflight tests
+
+    /**
+     * Tests whether this server could replicate from another one: address, login, TLS and privileges. Uses a temporary replication channel
+     * that applies nothing, and leaves the existing channel alone.
+     *
+     * @return the error; empty on success
+     */
+    public synchronized String testReplicationFrom(HostPort next) throws ServerError, IOException {
+        run("select get_lock('" + LOCK + " rehearsal', 5) as done");
+        try {
+            dropTestChannel();
+            boolean isMariaDb = last.isMariaDb();
+            change(
+                    isMariaDb
+                            ? "change master '" + DatabaseProbe.TEST_CHANNEL + "' to " + sourceOptions(next)
+                                    + ", master_use_gtid = current_pos"
+                            : "change replication source to " + sourceOptions(next)
+                                    + ", source_auto_position = 1 for channel '" + DatabaseProbe.TEST_CHANNEL + "'");
+            change(testChannelStatement("start", "io_thread"));
+            long end = System.nanoTime() + TEST_CONNECT_TIMEOUT.toNanos();
+            Map<String, String> status = Map.of();
+            while (System.nanoTime() < end && !isConclusive(status)) {
+                TimeUnit.MILLISECONDS.sleep(20);
+                status = run(isMariaDb ? "show all slaves status" : "show replica status").stream()
+                        .filter(row -> DatabaseProbe.TEST_CHANNEL.equals(
+                                row.getOrDefault("Connection_name", row.get("Channel_Name"))))
+                        .findFirst()
+                        .orElse(Map.of());
+            }
+            return isReceiving(status)
+                    ? ""
+                    : address + " cannot replicate from " + next + ": "
+                            + status.getOrDefault("Last_IO_Error", "no connection in time");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NotSent("this node is shutting down");
+        } finally {
+            dropTestChannel();
+            run("select release_lock('" + LOCK + " rehearsal') as done");
+        }
+    }
+
+    /** Whether the source sends its binary log, or refuses only because it lacks the newest transactions. */
+    private static boolean isReceiving(Map<String, String> status) {
+        return "Yes".equals(status.getOrDefault("Slave_IO_Running", status.get("Replica_IO_Running")))
+                || SOURCE_BEHIND_ERRORS.contains(status.getOrDefault("Last_IO_Errno", ""));
+    }
+
+    /** Whether the test has a result. Access denied (1045) is final, but a network error can be transient. */
+    private static boolean isConclusive(Map<String, String> status) {
+        return isReceiving(status) || "1045".equals(status.get("Last_IO_Errno"));
+    }
+
+    private String testChannelStatement(String verb, String rest) {
+        return last.isMariaDb()
+                ? verb + " slave '" + DatabaseProbe.TEST_CHANNEL + "' " + rest
+                : verb + " replica " + rest + " for channel '" + DatabaseProbe.TEST_CHANNEL + "'";
+    }
+
+    private void dropTestChannel() throws ServerError, IOException {
+        for (String statement : List.of(testChannelStatement("stop", ""), testChannelStatement("reset", "all"))) {
+            try {
+                run(statement);
+            } catch (ServerError e) {
+                // the channel does not exist
+            } catch (IOException e) {
+                run(statement); // the preflight test reconnects: the channel must not be left behind
+            }
+        }
+    }
+
+    /**
+     * Writes a no-op transaction to the binary log.
+     *
+     * @return the executed GTID set afterwards, which a healthy replica soon contains
+     */
+    public synchronized GtidSet writeNoOp() throws ServerError, IOException {
+        ServerSession other = connect();
+        try (other) {
+            other.run("flush user_resources", TIMEOUT);
+        } catch (IOException e) {
+            throw new ServerError(
+                    "",
+                    "commits are blocked: the disk may be full, or a backup may hold a lock (" + e.getMessage() + ")");
+        }
+        return refresh().executed();
+    }
+
+    // ---- operations
+
+    /**
+     * Runs an operation on the connection of the last {@link #status}. Never reconnects.
+     *
+     * @param isWanted checked before each statement
+     * @param lastStatus the last status of another server, for {@link Operation.Repoint}; must not block
+     */
+    @SuppressWarnings("unchecked") // each branch returns the result type of its operation
+    public synchronized <T> T execute(
+            Operation<T> next, BooleanSupplier isWanted, Function<HostPort, ServerStatus> lastStatus)
+            throws ServerError, IOException {
+        if (!next.equals(operation)) {
+            logged.clear();
+        }
+        operation = next;
+        guard = isWanted;
+        checkGuard();
+        session();
+        return (T) dispatch(next, lastStatus);
+    }
+
+    private Object dispatch(Operation<?> next, Function<HostPort, ServerStatus> lastStatus)
+            throws ServerError, IOException {
+        if (next instanceof Operation.Demote) {
+            demote();
+        } else if (next instanceof Operation.Fence) {
+            fence();
+        } else if (next instanceof Operation.StopReceiver) {
+            stopReceiver();
+        } else if (next instanceof Operation.StartApplier) {
+            change("start " + replicaKeyword() + " sql_thread");
+        } else if (next instanceof Operation.Promote promote) {
+            promote(promote.requiredAcks(), promote.ackTimeoutMillis());
+        } else if (next instanceof Operation.Repoint repoint) {
+            repoint(repoint, lastStatus.apply(repoint.source()));
+        } else if (next instanceof Operation.StartReplication start) {
+            startReplication(start.sendsAcks());
+        } else if (next instanceof Operation.SetSemiSync semiSync) {
+            set(last.semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
+        } else if (next instanceof Operation.WriteMarker) {
+            return writeNoOp();
+        } else if (next instanceof Operation.FindCommittingClient) {
+            return committingClient();
+        } else {
+            return enableEvents(((Operation.EnableEvents) next).disabled());
+        }
+        return true;
+    }
+
+    private void checkGuard() throws NotSent {
+        if (!guard.getAsBoolean()) {
+            throw new NotSent("the operation has been superseded");
+        }
+    }
+
+    private void change(String sql) throws ServerError, IOException {
+        change(sql, STATEMENT_TIMEOUT);
+    }
+
+    private void change(String sql, Duration timeout) throws ServerError, IOException {
+        checkGuard();
+        ServerSession open = session();
+        long begin = System.nanoTime();
+        finish(open, sql, open.send(sql), begin, timeout);
+    }
+
+    /** Waits for a statement that was sent at {@code begin}, and logs it. */
+    private void finish(ServerSession open, String sql, CompletableFuture<?> response, long begin, Duration timeout)
+            throws ServerError, IOException {
+        String outcome = "done";
+        try {
+            open.await(response, timeout);
+        } catch (ServerError | IOException e) {
+            outcome = String.valueOf(e.getMessage());
+            throw e;
+        } finally {
+            if (logged.add(sql + outcome)) {
+                LOG.info(
+                        "{}: {}: {} after {} ms",
+                        address,
+                        sql.replaceAll("_password *= *'(?:[^']|'')*'", "_password='…'"),
+                        outcome,
+                        (System.nanoTime() - begin) / 1_000_000);
+            }
+        }
+    }
+
+    private void set(String variable, String value) throws ServerError, IOException {
+        change("set global " + variable + " = " + value);
+    }
+
+    private String readOnly() {
+        return last.isMariaDb() ? "set global read_only = 1" : "set global super_read_only = 1";
+    }
+
+    private String replicaKeyword() {
+        return last.isMariaDb() ? "slave" : "replica";
+    }
+
+    /** The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables every event. */
+    public synchronized Set<String> disabledEvents() throws ServerError, IOException {
+        return run("select concat(event_schema, '.', event_name) as name from information_schema.events"
+                        + " where status = 'DISABLED'")
+                .stream()
+                .map(row -> row.getOrDefault("name", ""))
+                .collect(Collectors.toSet());
+    }
+
+    private boolean enableEvents(@Nullable Set<String> disabled) throws ServerError, IOException {
+        if (disabled != null) {
+            setEvents(true, disabled);
+            return true;
+        }
+        return run("select event_name from information_schema.events where status like '%SIDE_DISABLED' limit 1")
+                .isEmpty();
+    }
+
+    /**
+     * Enables scheduled events on a new master, or disables them on a demoted one. The statements replicate, but replicas keep their events
+     * disabled. {@code ALTER EVENT} stores the session's settings, so the session first takes those of the event.
+     *
+     * @param disabled events that stay disabled on a master
+     */
+    private void setEvents(boolean isMaster, Set<String> disabled) throws IOException {
+        String off = last.isMariaDb() || ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX)
+                ? "disable on slave"
+                : "disable on replica";
+        try {
+            for (Map<String, String> event :
+                    run("select event_schema as s, event_name as n, definer as d, sql_mode as m,"
+                            + " time_zone as z, character_set_client as c, collation_connection as l"
+                            + " from information_schema.events where status "
+                            + (isMaster ? "like '%SIDE_DISABLED'" : "= 'ENABLED'"))) {
+                boolean isOn = !disabled.contains(event.getOrDefault("s", "") + "." + event.getOrDefault("n", ""));
+                String definer = event.getOrDefault("d", "");
+                int at = definer.lastIndexOf('@');
+                run("set session sql_mode = '" + event.getOrDefault("m", "") + "', time_zone = '"
+                        + event.getOrDefault("z", "SYSTEM") + "', character_set_client = "
+                        + event.getOrDefault("c", "utf8mb4") + ", collation_connection = "
+                        + event.getOrDefault("l", "utf8mb4_general_ci"));
+                try {
+                    change("alter definer = " + name(definer.substring(0, at)) + "@" + name(definer.substring(at + 1))
+                            + " event " + name(event.getOrDefault("s", "")) + "." + name(event.getOrDefault("n", ""))
+                            + " "
+                            + (!isMaster ? off : isOn ? "enable" : "disable"));
+                } finally {
+                    run("set names utf8mb4");
+                    run("set session sql_mode = default, time_zone = default");
+                }
+            }
+        } catch (ServerError e) {
+            // events must not block the reparent
+            LOG.warn("{}: cannot {} scheduled events: {}", address, isMaster ? "enable" : "disable", e.getMessage());
+        }
+    }
+
+    private static String name(String text) {
+        return "`" + text.replace("`", "``") + "`";
+    }
+
+    /** Makes the master read-only. Fails if a running statement delays that for a second, because other writes queue meanwhile. */
+    private void demote() throws ServerError, IOException {
+        setEvents(false, Set.of());
+        run("set session lock_wait_timeout = 1");
+        try {
+            change(readOnly(), TIMEOUT);
+        } catch (ServerError e) {
+            throw e.code().equals(LOCK_WAIT_TIMEOUT_ERROR) ? new ServerError(e.code(), demotionBlocker()) : e;
+        } finally {
+            resetLockWaitTimeout();
+        }
+    }
+
+    private void resetLockWaitTimeout() throws ServerError, IOException {
+        ServerSession open = session;
+        if (open != null && open.isOpen()) {
+            open.run("set session lock_wait_timeout = default", TIMEOUT);
+        }
+    }
+
+    /** Describes what blocks {@link #demote}: the longest-running statement, or a table that an idle connection has locked. */
+    private String demotionBlocker() {
+        try {
+            return Stream.concat(
+                            run(
+                                            "select concat('connection ', id, ' (', user, '@', host, ') runs ', left(info, 80)) as text"
+                                                    + " from information_schema.processlist where command = 'Query' and time >= 1"
+                                                    + " and state not like 'Waiting for%' and user <> 'system user'"
+                                                    + " and id <> connection_id() order by time desc limit 1")
+                                    .stream()
+                                    .map(row -> row.getOrDefault("text", "")),
+                            run("show open tables where in_use > 0").stream()
+                                    .map(row ->
+                                            "a connection has locked " + row.get("Database") + "." + row.get("Table")))
+                    .findFirst()
+                    .orElse("a long-running statement blocks it");
+        } catch (ServerError | IOException e) {
+            return "a long-running statement blocks it";
+        }
+    }
+
+    /** A client that commits despite {@code read_only}; empty if none was seen. A commit seen by two consecutive calls was not rejected. */
+    private String committingClient() throws ServerError, IOException {
+        Set<String> before = committing;
+        committing = !last.isMariaDb()
+                ? Set.of()
+                : run("select concat(user, '@', host) as client from information_schema.processlist"
+                                + " where command = 'Query' and state like 'Commit%' and user <> 'system user'")
+                        .stream()
+                        .map(row -> row.getOrDefault("client", ""))
+                        .collect(Collectors.toSet());
+        return committing.stream().filter(before::contains).findFirst().orElse("");
+    }
+
+    /**
+     * Makes a former master read-only, and kills its client connections. Commits that wait for a semi-sync ACK block {@code read_only}, so
+     * their clients are killed once no new write can start. Semi-sync stays on until then: turning it off would report these commits as
+     * successful, although no replica has them.
+     */
+    private void fence() throws ServerError, IOException {
+        ServerSession locked = session();
+        run("set session lock_wait_timeout = 10");
+        checkGuard();
+        long begin = System.nanoTime();
+        CompletableFuture<?> settingReadOnly = locked.send(readOnly());
+        String semiSync = "set global " + last.semiSyncVariable(true, "enabled");
+        boolean hasDisabledSemiSync = false;
+        try (ServerSession other = connect()) {
+            settingReadOnly
+                    .handle((rows, failure) -> true)
+                    .completeOnTimeout(false, READ_ONLY_LOCK_DELAY.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+            killClients(other, TIMEOUT);
+            if (!settingReadOnly.isDone() && last.isSemiSyncMaster()) {
+                killCommittingClients(other);
+                // if the statement has ended, it may have failed, and the server may still be writable
+                if (!settingReadOnly.isDone()) {
+                    checkGuard();
+                    hasDisabledSemiSync = true;
+                    other.run(semiSync + " = 0", STATEMENT_TIMEOUT);
+                }
+            }
+        } finally {
+            try {
+                finish(locked, readOnly(), settingReadOnly, begin, STATEMENT_TIMEOUT);
+            } finally {
+                boolean isReadOnly = settingReadOnly.isDone() && !settingReadOnly.isCompletedExceptionally();
+                if (hasDisabledSemiSync && !isReadOnly) {
+                    restoreSemiSync(semiSync + " = 1");
+                }
+                resetLockWaitTimeout();
+            }
+        }
+    }
+
+    /** After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits. */
+    private void restoreSemiSync(String sql) {
+        try (ServerSession other = connect()) {
+            other.run(sql, STATEMENT_TIMEOUT);
+        } catch (ServerError | IOException e) {
+            LOG.warn("{} may be writable without semi-sync: {} failed: {}", address, sql, e.getMessage());
+        }
+    }
+
+    /** Kills clients until none is committing. MySQL disconnects them at once, but keeps their threads until semi-sync is off. */
+    private void killCommittingClients(ServerSession via) throws ServerError, IOException {
+        long end = System.nanoTime() + STATEMENT_TIMEOUT.toNanos();
+        String waiting = "select id from information_schema.processlist where " + IS_COMMITTING
+                + (last.isMariaDb() ? "" : " and command <> 'Killed'") + " limit 1";
+        while (!via.run(waiting, TIMEOUT).isEmpty()) {
+            if (System.nanoTime() > end) {
+                throw new ServerError("", "clients are still waiting for their commits");
+            }
+            killClients(via, TIMEOUT);
+        }
+    }
+
+    /**
+     * Kills all client connections. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
+     * group.
+     *
+     * @return false if the time ran out first
+     */
+    private boolean killClients(ServerSession via, Duration time) throws ServerError, IOException {
+        int killed = 0;
+        long end = System.nanoTime() + time.toNanos();
+        List<Map<String, String>> clients;
+        do {
+            clients = via.run(
+                    "select id from information_schema.processlist where id <> connection_id()"
+                            + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')"
+                            + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
+                            // includes a no-op transaction of this node that timed out
+                            + " or " + IS_COMMITTING + ")"
+                            + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,
+                    TIMEOUT);
+            for (Map<String, String> client : clients) {
+                checkGuard();
+                kill(via, client.getOrDefault("id", client.getOrDefault("ID", "0")));
+            }
+            killed += clients.size();
+        } while (clients.size() == MAX_CLIENTS && System.nanoTime() < end);
+        LOG.info("{}: ended {} client connections", address, killed);
+        return clients.size() < MAX_CLIENTS;
+    }
+
+    /** Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were stopped. */
+    private void stopReceiver() throws ServerError, IOException {
+        change("stop " + replicaKeyword() + " io_thread");
+        if (last.supportsSemiSync()) {
+            set(last.semiSyncVariable(false, "enabled"), "0");
+        }
+    }
+
+    /**
+     * Removes the replication source, enables semi-sync as a master, and makes the server writable. {@code docs/how-to/switchover.md} lists
+     * the variables that this sets.
+     *
+     * @param requiredAcks the number of ACKs that a commit needs; 0 for asynchronous replication
+     */
+    private void promote(int requiredAcks, long timeoutMillis) throws ServerError, IOException {
+        ServerStatus now = refresh();
+        if (!now.sources().isEmpty()) {
+            change("stop " + replicaKeyword());
+            change("reset " + replicaKeyword() + " all");
+        }
+        if (requiredAcks > 0) {
+            set(now.semiSyncVariable(false, "enabled"), "0");
+            set(now.semiSyncVariable(true, "timeout"), Long.toString(timeoutMillis));
+            if (requiredAcks != now.requiredAcks()) {
+                set(now.ackCountVariable(), Integer.toString(requiredAcks));
+            }
+            setUnless(now, now.semiSyncVariable(true, "wait_point"), "AFTER_SYNC");
+            setUnless(now, now.waitNoReplicaVariable(), "ON");
+            set(now.semiSyncVariable(true, "enabled"), "1");
+        }
+        change("set global read_only = 0");
+    }
+
+    private void setUnless(ServerStatus now, String variable, String value) throws ServerError, IOException {
+        if (!value.equals(now.settings().getOrDefault(variable, value))) {
+            set(variable, value);
+        }
+    }
+
+    /**
+     * The GTID sets are compared after replication has stopped, so that nothing can arrive in between.
+     *
+     * @param source the last status of the new source
+     */
+    private void repoint(Operation.Repoint repoint, ServerStatus source) throws ServerError, IOException {
+        HostPort master = repoint.source();
+        ServerStatus now = refresh();
+        boolean isRepointed = now.sources().stream()
+                .allMatch(each -> each.host().equals(master.host()) && each.port() == master.port());
+        if (isRepointed
+                && repoint.mustStart()
+                && isRunning(now, repoint.sendsAcks())
+                && executedOn(master).contains(now.retrieved().subtract(repoint.errant()))) {
+            return;
+        }
+        boolean wasMaster = now.sources().isEmpty();
+        dropTestChannel();
+        boolean hasClients = wasMaster && !killClients(session(), TIMEOUT);
+        if (!wasMaster) {
+            change("stop " + replicaKeyword());
+        }
+        GtidSet needed = refresh().retrieved().subtract(repoint.errant());
+        if (!source.executed().contains(needed) && !executedOn(master).contains(needed)) {
+            throw new ServerError("", "it has transactions that " + master + " lacks");
+        }
+        if (now.isSemiSyncMaster()) {
+            killCommittingClients(session());
+            // otherwise the applier would wait for ACKs from replicas that this server no longer has
+            set(now.semiSyncVariable(true, "enabled"), "0");
+        }
+        if (repoint.sendsAcks()) {
+            set(now.semiSyncVariable(false, "enabled"), "1");
+            if (now.hasLongNetTimeout()) {
+                set(now.netTimeoutVariable(), NET_TIMEOUT_SECONDS);
+            }
+        }
+        change((now.isMariaDb() ? "change master to " : "change replication source to ")
+                + (replication.get() == null && !wasMaster ? address(master) : sourceOptions(master))
+                + (!wasMaster
+                        ? ""
+                        : now.isMariaDb()
+                                ? ", master_use_gtid = slave_pos, master_demote_to_slave = 1"
+                                : ", source_auto_position = 1"));
+        if (repoint.mustStart()) {
+            change("start " + replicaKeyword());
+        }
+        if (hasClients) {
+            // the rest only now, because commits on the new master may be waiting for this server's ACK
+            killClients(session(), STATEMENT_TIMEOUT);
+        }
+    }
+
+    /** Uses a connection of its own: the source's admin connection may be waiting for this server's semi-sync ACK. */
+    private GtidSet executedOn(HostPort source) throws ServerError {
+        try (MySqlAdmin other = new MySqlAdmin(source, probe, false, replication)) {
+            return other.status().executed();
+        } catch (ServerError | IOException e) {
+            throw new ServerError("", "the probe of " + source + " failed: " + e.getMessage());
+        }
+    }
+
+    /**
+     * Whether replication runs as requested. Such a receiver must not be restarted: if it stops between receiving a transaction and sending
+     * the ACK, MariaDB keeps that commit waiting even after the receiver has reconnected.
+     */
+    private static boolean isRunning(ServerStatus replica, boolean sendsAcks) {
+        return replica.isReplicating() && (!sendsAcks || replica.isSemiSyncReplica());
+    }
+
+    private String address(HostPort master) {
+        String name = last.isMariaDb() ? "master_" : "source_";
+        return name + "host = '" + master.host() + "', " + name + "port = " + master.port();
+    }
+
+    /** Address, credentials and TLS options of a source. A former master has no credentials, and a replica's may be outdated. */
+    private String sourceOptions(HostPort master) throws ServerError, IOException {
+        ReplicationLogin login = replication.get();
+        if (login == null) {
+            throw new ServerError("", "it needs a replication user: set topology.replication on every node");
+        }
+        boolean hasTls = session().hasTls();
+        String name = last.isMariaDb() ? "master_" : "source_";
+        return address(master) + ", " + name + "user = '" + quoted(login.user()) + "', " + name + "password = '"
+                + quoted(login.password()) + "', " + name + "connect_retry = 1"
+                + (hasTls ? ", " + name + "ssl = 1" : last.isMariaDb() ? "" : ", get_source_public_key = 1")
+                + (hasTls && last.isMariaDb() ? ", master_ssl_verify_server_cert = 0" : "");
+    }
+
+    private static String quoted(String text) {
+        return text.replace("\\", "\\\\").replace("'", "''");
+    }
+
+    /** Starts both replication threads, optionally as a semi-sync replica. */
+    private void startReplication(boolean isSemiSync) throws ServerError, IOException {
+        if (isRunning(last, isSemiSync)) {
+            return;
+        }
+        if (isSemiSync) {
+            // the setting takes effect only when the receiver reconnects
+            change("stop " + replicaKeyword() + " io_thread");
+            set(last.semiSyncVariable(false, "enabled"), "1");
+        }
+        change("start " + replicaKeyword());
+    }
+}

@@ -1,0 +1,317 @@
+package io.heliograph.daemon.db.client;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.Map;
+import javax.crypto.Cipher;
+
+/**
+ * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and "Command
+ * Phase"). Never sends a file or an unencrypted password, whatever the server requests.
+ */
+final class MySqlConnection extends SqlConnection {
+
+    private static final int CLIENT_LONG_PASSWORD = 1;
+    private static final int CLIENT_PROTOCOL_41 = 0x200;
+    private static final int CLIENT_SSL = 0x800;
+    private static final int CLIENT_SECURE_CONNECTION = 0x8000;
+    private static final int CLIENT_PLUGIN_AUTH = 0x80000;
+    private static final int FLAGS =
+            CLIENT_LONG_PASSWORD | CLIENT_PROTOCOL_41 | CLIENT_SECURE_CONNECTION | CLIENT_PLUGIN_AUTH;
+
+    private static final int UTF8MB4 = 45;
+    private static final int SCRAMBLE = 20;
+    private static final int FIRST_SCRAMBLE = 8;
+    private static final int COM_QUERY = 3;
+    /** Maximum length of an EOF packet; a longer packet that starts with 0xFE is a row. */
+    private static final int MAX_EOF = 8;
+
+    private static final int OK = 0;
+    private static final int MORE_DATA = 1;
+    private static final int NULL_VALUE = 0xFB;
+    private static final int EOF = 0xFE;
+    private static final int ERROR = 0xFF;
+    private static final int FULL_LOGIN = 4;
+    private static final int REQUEST_KEY = 2;
+    /** Maximum length of an RSA public key in PEM; a longer one would cost too much CPU time. */
+    private static final int MAX_KEY = 2000;
+
+    private static final String NATIVE = "mysql_native_password";
+    private static final String SHA2 = "caching_sha2_password";
+
+    private enum Step {
+        GREETING,
+        LOGIN,
+        IDLE,
+        COLUMN_COUNT,
+        COLUMNS,
+        ROWS
+    }
+
+    private Step step = Step.GREETING;
+    /** The server's authentication nonce. */
+    private byte[] scramble = {};
+
+    private long missingColumns;
+    private boolean isKeyRequested;
+
+    MySqlConnection(String host, int port, DatabaseLogin login) {
+        super(host, port, login);
+    }
+
+    void addTo(ChannelPipeline pipeline) {
+        pipeline.addLast(
+                new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, MAX_MESSAGE, 0, 3, 1, 0, true), this);
+    }
+
+    private static void send(ChannelHandlerContext connected, int sequence, ByteBuf payload) {
+        ByteBuf header = connected.alloc().buffer(4);
+        header.writeMediumLE(payload.readableBytes()).writeByte(sequence);
+        connected.write(header);
+        connected.writeAndFlush(payload);
+    }
+
+    @Override
+    void received(ChannelHandlerContext connected, ByteBuf message) throws Exception {
+        int sequence = message.skipBytes(3).readUnsignedByte();
+        int first = message.getUnsignedByte(message.readerIndex());
+        if (first == ERROR) {
+            ServerError error = error(message);
+            if (step == Step.GREETING || step == Step.LOGIN) {
+                throw error;
+            }
+            step = Step.IDLE;
+            completeQuery(error);
+            return;
+        }
+        switch (step) {
+            case GREETING -> greeted(connected, sequence, message);
+            case LOGIN -> logIn(connected, sequence, message);
+            case COLUMN_COUNT -> {
+                if (first == NULL_VALUE) {
+                    throw new ServerError("", "the server requests a file");
+                }
+                missingColumns = readLength(message);
+                step = missingColumns == 0 ? Step.IDLE : Step.COLUMNS;
+                if (missingColumns == 0) {
+                    completeQuery(null);
+                }
+            }
+            case COLUMNS -> {
+                if (missingColumns-- > 0) {
+                    for (int i = 0; i < 4; i++) {
+                        message.skipBytes(Math.toIntExact(readLength(message))); // skipped, because decoding is costly
+                    }
+                    columns.add(readText(message));
+                } else {
+                    step = Step.ROWS; // after the packet that ends the columns
+                }
+            }
+            case ROWS -> {
+                if (first == EOF && message.readableBytes() <= MAX_EOF) {
+                    step = Step.IDLE;
+                    completeQuery(null);
+                    return;
+                }
+                Map<String, String> row = new HashMap<>();
+                for (String column : columns) {
+                    if (message.getUnsignedByte(message.readerIndex()) == NULL_VALUE) {
+                        message.skipBytes(1);
+                    } else {
+                        row.put(column, readText(message));
+                    }
+                }
+                addRow(row);
+            }
+            case IDLE -> throw new ServerError("", "an unexpected packet");
+        }
+    }
+
+    private void greeted(ChannelHandlerContext connected, int sequence, ByteBuf message) throws ServerError {
+        if (message.readUnsignedByte() != 10) {
+            throw new ServerError("", "no MySQL server, or one with an unknown protocol");
+        }
+        readZeroTerminated(message);
+        message.skipBytes(Integer.BYTES);
+        scramble = new byte[SCRAMBLE];
+        message.readBytes(scramble, 0, FIRST_SCRAMBLE);
+        message.skipBytes(1);
+        int capabilities = message.readUnsignedShortLE();
+        message.skipBytes(3);
+        capabilities |= message.readUnsignedShortLE() << 16;
+        int scrambleLength = message.readUnsignedByte();
+        message.skipBytes(10);
+        int second = Math.max(13, scrambleLength - FIRST_SCRAMBLE);
+        message.readBytes(scramble, FIRST_SCRAMBLE, SCRAMBLE - FIRST_SCRAMBLE);
+        message.skipBytes(second - (SCRAMBLE - FIRST_SCRAMBLE));
+        String method = message.isReadable() ? readZeroTerminated(message) : NATIVE;
+        int flags = FLAGS;
+        int next = sequence + 1;
+        if (login.tls() != null) {
+            if ((capabilities & CLIENT_SSL) == 0) {
+                throw new ServerError("", "the server does not offer TLS");
+            }
+            flags |= CLIENT_SSL;
+            send(connected, next++, header(connected, flags));
+            startTls(connected, login.tls());
+        }
+        // the server sends an AuthSwitchRequest if it needs another plugin
+        String known = method.equals(SHA2) ? SHA2 : NATIVE;
+        byte[] proof = proof(known);
+        ByteBuf response = header(connected, flags);
+        response.writeBytes(utf8(login.user())).writeByte(0);
+        response.writeByte(proof.length).writeBytes(proof);
+        response.writeBytes(utf8(known)).writeByte(0);
+        step = Step.LOGIN;
+        send(connected, next, response);
+    }
+
+    private static ByteBuf header(ChannelHandlerContext connected, int flags) {
+        return connected
+                .alloc()
+                .buffer()
+                .writeIntLE(flags)
+                .writeIntLE(MAX_MESSAGE)
+                .writeByte(UTF8MB4)
+                .writeZero(23);
+    }
+
+    private void logIn(ChannelHandlerContext connected, int sequence, ByteBuf message) throws ServerError {
+        int first = message.readUnsignedByte();
+        if (first == OK) {
+            step = Step.IDLE;
+            loggedIn.complete(this);
+        } else if (first == EOF) {
+            String method = readZeroTerminated(message);
+            if (!method.equals(NATIVE) && !method.equals(SHA2)) {
+                throw new ServerError(
+                        "",
+                        "login with " + method + " is not supported; use " + SHA2 + " or " + NATIVE
+                                + ". MySQL also says this if it does not know user " + login.user()
+                                + " at the address of this node");
+            }
+            message.readBytes(scramble);
+            send(connected, sequence + 1, connected.alloc().buffer().writeBytes(proof(method)));
+        } else if (first == MORE_DATA) {
+            int next = message.getUnsignedByte(message.readerIndex());
+            if (next == FULL_LOGIN) {
+                if (login.tls() == null && !login.trustsKeys()) {
+                    throw new ServerError(
+                            "",
+                            "the server requests the password, but its identity is unverified: set ca for TLS, or"
+                                    + " trust-server-keys in a trusted network");
+                }
+                isKeyRequested = login.tls() == null;
+                ByteBuf response = connected.alloc().buffer();
+                send(
+                        connected,
+                        sequence + 1,
+                        login.tls() == null
+                                ? response.writeByte(REQUEST_KEY)
+                                : response.writeBytes(utf8(login.password())).writeByte(0));
+            } else if (next == '-' && isKeyRequested && message.readableBytes() < MAX_KEY) {
+                isKeyRequested = false; // one key for each login
+                String key = message.readCharSequence(message.readableBytes(), StandardCharsets.US_ASCII)
+                        .toString();
+                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encryptedPassword(key)));
+            }
+            // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no response
+        }
+    }
+
+    /**
+     * @param key the server's public key in PEM
+     */
+    private byte[] encryptedPassword(String key) throws ServerError {
+        byte[] password = Arrays.copyOf(utf8(login.password()), utf8(login.password()).length + 1);
+        for (int i = 0; i < password.length; i++) {
+            password[i] ^= scramble[i % SCRAMBLE];
+        }
+        try {
+            byte[] der = Base64.getMimeDecoder().decode(key.replaceAll("-----[A-Z ]+-----", ""));
+            Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPWithSHA-1AndMGF1Padding");
+            cipher.init(Cipher.ENCRYPT_MODE, KeyFactory.getInstance("RSA").generatePublic(new X509EncodedKeySpec(der)));
+            return cipher.doFinal(password);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new ServerError("", "the server's public key cannot be used: " + e.getMessage());
+        }
+    }
+
+    /** The authentication response: the password's hash, scrambled with the server's nonce. */
+    private byte[] proof(String method) {
+        if (login.password().isEmpty()) {
+            return new byte[0];
+        }
+        byte[] password = utf8(login.password());
+        String algorithm = method.equals(SHA2) ? "SHA-256" : "SHA-1";
+        byte[] once = digest(algorithm, password);
+        byte[] twice = digest(algorithm, once);
+        byte[] mask = method.equals(SHA2) ? digest(algorithm, twice, scramble) : digest(algorithm, scramble, twice);
+        for (int i = 0; i < once.length; i++) {
+            once[i] ^= mask[i];
+        }
+        return once;
+    }
+
+    private static byte[] digest(String algorithm, byte[]... parts) {
+        try {
+            MessageDigest digest = MessageDigest.getInstance(algorithm);
+            for (byte[] part : parts) {
+                digest.update(part);
+            }
+            return digest.digest();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static ServerError error(ByteBuf message) {
+        message.skipBytes(1);
+        int code = message.readUnsignedShortLE();
+        String text = message.readCharSequence(message.readableBytes(), StandardCharsets.UTF_8)
+                .toString();
+        // SQLSTATE, which is missing before the login
+        return new ServerError(Integer.toString(code), text.startsWith("#") ? text.substring(6) : text);
+    }
+
+    private static String readZeroTerminated(ByteBuf message) {
+        String text = message.readCharSequence(message.bytesBefore((byte) 0), StandardCharsets.UTF_8)
+                .toString();
+        message.skipBytes(1);
+        return text;
+    }
+
+    private static String readText(ByteBuf message) {
+        return message.readCharSequence(Math.toIntExact(readLength(message)), StandardCharsets.UTF_8)
+                .toString();
+    }
+
+    /** Reads a "length-encoded integer". */
+    private static long readLength(ByteBuf message) {
+        int first = message.readUnsignedByte();
+        return switch (first) {
+            case 0xFC -> message.readUnsignedShortLE();
+            case 0xFD -> message.readUnsignedMediumLE();
+            case 0xFE -> message.readLongLE();
+            default -> first;
+        };
+    }
+
+    @Override
+    void sendQuery(ChannelHandlerContext connected, String sql) {
+        step = Step.COLUMN_COUNT;
+        send(connected, 0, connected.alloc().buffer().writeByte(COM_QUERY).writeBytes(utf8(sql)));
+    }
+}

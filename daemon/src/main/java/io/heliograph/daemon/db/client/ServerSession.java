@@ -1,0 +1,81 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.ServerStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * A session on a MySQL or MariaDB server. The first I/O error or timeout closes it.
+ *
+ * <p>Threads: one at a time; every query blocks. Any thread may close it.
+ */
+final class ServerSession implements AutoCloseable {
+
+    private final SqlConnection connection;
+
+    ServerSession(SqlConnection connection) {
+        this.connection = connection;
+    }
+
+    /**
+     * Runs a statement.
+     *
+     * @return the rows, each a map from column name to value that omits SQL NULLs
+     * @throws ServerError if the server rejects the statement
+     * @throws IOException after a timeout or I/O error; the statement may have been executed
+     */
+    List<Map<String, String>> run(String sql, Duration timeout) throws ServerError, IOException {
+        return await(send(sql), timeout);
+    }
+
+    /** Starts a statement without waiting. Pass the result to {@link #await} before the next one. */
+    CompletableFuture<List<Map<String, String>>> send(String sql) {
+        return connection.query(sql);
+    }
+
+    /** Queries the server's status. Throws like {@link #run}. */
+    ServerStatus status(Duration timeout) throws ServerError, IOException {
+        return await(DatabaseProbe.probeMySql(connection, Duration.ZERO), timeout);
+    }
+
+    <T> T await(CompletableFuture<T> response, Duration timeout) throws ServerError, IOException {
+        try {
+            return response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof ServerError error) {
+                throw error;
+            }
+            close();
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), e);
+        } catch (TimeoutException e) {
+            close();
+            throw new IOException("no response within " + timeout.toSeconds() + " s", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            close();
+            throw new IOException("this node is shutting down", e);
+        }
+    }
+
+    boolean isOpen() {
+        return !connection.lost.isDone() && connection.isOpen();
+    }
+
+    /** Whether the connection has TLS. */
+    boolean hasTls() {
+        return connection.login.tls() != null;
+    }
+
+    @Override
+    public void close() {
+        connection.close();
+    }
+}

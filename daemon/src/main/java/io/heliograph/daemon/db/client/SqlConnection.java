@@ -1,0 +1,183 @@
+package io.heliograph.daemon.db.client;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection to a database server, with one query at a time. Whatever the server sends costs a bounded amount of memory.
+ *
+ * <p>Threads: those of Netty; {@link #query} any.
+ */
+abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
+
+    /** Longest message that a server may send. */
+    static final int MAX_MESSAGE = 1 << 18;
+
+    /** Bytes of one response, or of the login. */
+    private static final int MAX_RESPONSE = 1 << 20;
+    /** Bytes charged for each message and each field, because an empty one also takes memory. */
+    private static final int OVERHEAD = 64;
+
+    /** Completes after the login. */
+    final CompletableFuture<SqlConnection> loggedIn = new CompletableFuture<>();
+
+    /** Completes if the server ends the connection. */
+    final CompletableFuture<Void> lost = new CompletableFuture<>();
+
+    /** {@link System#nanoTime} at which the server last reported no replication source; null if it has one, or was not queried. */
+    volatile @Nullable Long noSourceNanos;
+
+    final DatabaseLogin login;
+    private final String host;
+    private final int port;
+    private @Nullable ChannelHandlerContext context;
+
+    // the query in progress
+    private @Nullable CompletableFuture<List<Map<String, String>>> result;
+    final List<String> columns = new ArrayList<>();
+    private final List<Map<String, String>> rows = new ArrayList<>();
+    private int received;
+
+    SqlConnection(String host, int port, DatabaseLogin login) {
+        this.host = host;
+        this.port = port;
+        this.login = login;
+    }
+
+    /**
+     * Sends a query.
+     *
+     * @return the rows, as maps from column name to value without SQL NULLs; fails with a {@link ServerError}, or with an {@link
+     *     IOException} after which the connection is closed
+     */
+    CompletableFuture<List<Map<String, String>>> query(String sql) {
+        CompletableFuture<List<Map<String, String>>> future = new CompletableFuture<>();
+        ChannelHandlerContext connected = context;
+        if (connected == null) {
+            future.completeExceptionally(new IOException("not connected"));
+            return future;
+        }
+        connected.executor().execute(() -> {
+            if (result != null || !connected.channel().isActive()) {
+                future.completeExceptionally(new IOException("the connection is closed or busy"));
+                return;
+            }
+            columns.clear();
+            rows.clear();
+            received = 0;
+            result = future;
+            sendQuery(connected, sql);
+        });
+        return future;
+    }
+
+    abstract void sendQuery(ChannelHandlerContext connected, String sql);
+
+    abstract void received(ChannelHandlerContext connected, ByteBuf message) throws Exception;
+
+    boolean isOpen() {
+        ChannelHandlerContext connected = context;
+        return connected != null && connected.channel().isActive();
+    }
+
+    void close() {
+        lost.cancel(false);
+        ChannelHandlerContext connected = context;
+        if (connected != null) {
+            connected.close();
+        }
+    }
+
+    // ---- for the protocols
+
+    void addRow(Map<String, String> row) throws ServerError {
+        count(row.size() * OVERHEAD);
+        rows.add(row);
+    }
+
+    private void count(int bytes) throws ServerError {
+        received += bytes;
+        if (received > MAX_RESPONSE) {
+            throw new ServerError("", "the response is too large");
+        }
+    }
+
+    void completeQuery(@Nullable ServerError error) {
+        CompletableFuture<List<Map<String, String>>> ended = result;
+        result = null;
+        if (ended != null && error != null) {
+            ended.completeExceptionally(error);
+        } else if (ended != null) {
+            ended.complete(List.copyOf(rows));
+        }
+    }
+
+    /** Starts TLS, before anything secret is sent. */
+    void startTls(ChannelHandlerContext connected, SSLContext tls) {
+        SSLEngine engine = tls.createSSLEngine(host, port);
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        engine.setSSLParameters(parameters);
+        connected.pipeline().addFirst(new SslHandler(engine));
+    }
+
+    static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    // ---- Netty
+
+    @Override
+    public void channelActive(ChannelHandlerContext connected) throws Exception {
+        context = connected;
+        super.channelActive(connected);
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext connected, ByteBuf message) throws Exception {
+        count(OVERHEAD + message.readableBytes());
+        received(connected, message);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext connected, Throwable cause) {
+        if (cause.getCause() instanceof SSLException tls) {
+            fail(new ServerError("", "TLS: " + tls.getMessage()));
+        } else if (cause instanceof IOException || cause instanceof ServerError) {
+            fail(cause);
+        } else {
+            // the peer is up, but does not speak the protocol
+            fail(new ServerError("", "invalid response: " + cause.getMessage()));
+        }
+        connected.close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext connected) {
+        fail(new IOException("the server closed the connection"));
+        lost.complete(null);
+    }
+
+    private void fail(Throwable cause) {
+        loggedIn.completeExceptionally(cause);
+        CompletableFuture<List<Map<String, String>>> ended = result;
+        result = null;
+        if (ended != null) {
+            ended.completeExceptionally(cause);
+        }
+    }
+}

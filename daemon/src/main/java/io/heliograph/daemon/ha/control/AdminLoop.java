@@ -1,0 +1,273 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the rounds in which a node changes the servers of one cluster. The order within a round keeps a deposed leader from doing harm:
+ *
+ * <ol>
+ *   <li>take each server's lock, which ends the connection of any earlier leader, and read its status on that connection;
+ *   <li>decide;
+ *   <li>pass a Raft barrier: this node was still the leader after it had the locks, so that any later leader must take them away;
+ *   <li>execute on the same connections, with a {@link Guard} that is checked between statements.
+ * </ol>
+ */
+final class AdminLoop {
+
+    /** A round waits this long for its reads, and again for its operations. Slower servers miss the next rounds. */
+    private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(1);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+
+    private final String alias;
+    private final Context context;
+    private final Consumer<Sample<Map<HostPort, ServerStatus>>> decide;
+    /** The call in flight on each server. There is at most one. */
+    private final Map<HostPort, Call<?>> busy = new HashMap<>();
+    /** Servers whose last read succeeded. A round waits for no others. */
+    private final Set<HostPort> responsive = new HashSet<>();
+
+    /** The wait in progress; null while the loop is stopped. */
+    private @Nullable Wait wait;
+    /** Whether leadership was confirmed since a connection was last lost. A deposed leader must not take its locks back. */
+    private boolean isConfirmed;
+
+    /** Continues the loop when all its calls have completed, or at its deadline. */
+    private final class Wait {
+        private final @Nullable Moment deadline;
+        private final Runnable then;
+        private int pending;
+
+        Wait(@Nullable Duration limit, Runnable then) {
+            this.deadline = limit == null ? null : context.moment().plus(limit);
+            this.then = then;
+            wait = this;
+        }
+
+        @SuppressWarnings("ReferenceEquality") // a newer wait supersedes this one
+        boolean isCurrent() {
+            return wait == this;
+        }
+
+        void completeOne() {
+            if (--pending == 0 && isCurrent()) {
+                then.run();
+            }
+        }
+    }
+
+    /**
+     * @param decide gets the statuses of each round, and must call {@link #act} or {@link #stop}
+     */
+    AdminLoop(String alias, Context context, Consumer<Sample<Map<HostPort, ServerStatus>>> decide) {
+        this.alias = alias;
+        this.context = context;
+        this.decide = decide;
+    }
+
+    boolean isRunning() {
+        return wait != null;
+    }
+
+    /**
+     * @param reachable the servers that the first round waits for
+     */
+    void start(Collection<HostPort> reachable) {
+        responsive.clear();
+        responsive.addAll(reachable);
+        isConfirmed = false;
+        beginRound();
+    }
+
+    void stop() {
+        if (wait != null) {
+            wait = null;
+            context.emit(new Effect.Release(alias));
+        }
+    }
+
+    @Nullable
+    Moment wakeAt() {
+        return wait == null ? null : wait.deadline;
+    }
+
+    /** Continues if the deadline has come. */
+    void tick() {
+        Wait current = wait;
+        if (current != null && current.deadline != null && !current.deadline.isAfter(context.moment())) {
+            current.then.run();
+        }
+    }
+
+    /** Ends a pause between two rounds early. */
+    void hurry() {
+        if (wait != null && wait.deadline != null && wait.pending == 0) {
+            beginRound();
+        }
+    }
+
+    /** Whether an operation is still running on this server. */
+    boolean isExecuting(HostPort server) {
+        return busy.get(server) instanceof Call.Execute;
+    }
+
+    private Optional<RegisteredCluster> cluster() {
+        return context.state().clusters().get(alias).filter(cluster -> cluster.monitoring()
+                .isPresent());
+    }
+
+    private void beginRound() {
+        if (isConfirmed) {
+            cluster().ifPresentOrElse(this::read, this::stop);
+        } else {
+            afterBarrier(this::beginRound);
+        }
+    }
+
+    private void afterBarrier(Runnable next) {
+        Wait barrier = new Wait(null, () -> {});
+        context.call(new Call.Barrier(), result -> {
+            if (barrier.isCurrent()) {
+                isConfirmed = result.value();
+                if (isConfirmed) {
+                    next.run();
+                } else {
+                    sleep(RETRY_INTERVAL);
+                }
+            }
+        });
+    }
+
+    private void read(RegisteredCluster cluster) {
+        Moment sent = context.moment();
+        Guard guard = Guard.of(context.leaderTerm(), cluster);
+        Map<HostPort, ServerStatus> statuses = new HashMap<>();
+        Set<HostPort> awaited = new HashSet<>();
+        Wait reads = new Wait(ROUND_TIMEOUT, () -> {
+            isConfirmed &= !responsive.removeAll(awaited);
+            if (guard.holds(context.state(), alias, context.leaderTerm())) {
+                sleep(RETRY_INTERVAL); // superseded by the decision, unless that fails
+                decide.accept(new Sample<>(new HashMap<>(statuses), sent, context.moment()));
+            } else {
+                beginRound(); // the reads may predate the new phase
+            }
+        });
+        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+            if (busy.containsKey(server)) {
+                continue;
+            }
+            if (responsive.contains(server) && isNeeded(cluster, server)) {
+                awaited.add(server);
+                reads.pending++;
+            }
+            call(server, new Call.ReadLocked(alias, server), result -> {
+                ServerStatus status = result.value().value();
+                if (status == null) {
+                    isConfirmed &= !responsive.remove(server);
+                } else {
+                    responsive.add(server);
+                    statuses.put(server, status);
+                }
+                if (awaited.remove(server)) {
+                    reads.completeOne();
+                }
+            });
+        }
+        if (reads.pending == 0) {
+            // no server is known to respond: take what arrives in a short time
+            Wait anyResponse = new Wait(RETRY_INTERVAL, reads.then);
+            anyResponse.pending = 1;
+        }
+    }
+
+    /** A distant third server must not prolong the outage of a switchover. */
+    private static boolean isNeeded(RegisteredCluster cluster, HostPort server) {
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent == null
+                || !cluster.isDemoting()
+                || reparent.isFailover()
+                || server.equals(reparent.from())
+                || server.equals(reparent.to());
+    }
+
+    private <R> void call(HostPort server, Call<R> call, Consumer<Sample<R>> continuation) {
+        busy.put(server, call);
+        context.call(call, result -> {
+            busy.remove(server);
+            continuation.accept(result);
+        });
+    }
+
+    /**
+     * Ends a round: runs the operations, and then pauses.
+     *
+     * @param cluster the state that the operations were decided on
+     * @param completed gets each result, even one that comes after the round
+     * @param pause evaluated after the operations
+     */
+    void act(
+            RegisteredCluster cluster,
+            List<Action.Run> runs,
+            BiConsumer<Action.Run, Sample<? extends Outcome<?>>> completed,
+            Supplier<Duration> pause) {
+        if (runs.isEmpty()) {
+            sleep(pause.get());
+            return;
+        }
+        Guard guard = Guard.of(context.leaderTerm(), cluster);
+        afterBarrier(() -> {
+            Wait operations = new Wait(ROUND_TIMEOUT, () -> sleep(pause.get()));
+            for (Action.Run run : runs) {
+                if (!busy.containsKey(run.server())) {
+                    operations.pending++;
+                    call(run.server(), new Call.Execute<>(alias, run.server(), run.operation(), guard), result -> {
+                        completed.accept(run, result);
+                        operations.completeOne();
+                    });
+                }
+            }
+            if (operations.pending == 0) {
+                sleep(RETRY_INTERVAL);
+            }
+        });
+    }
+
+    /** Ends a round with a call whose result the next round needs. */
+    <R> void await(Call<R> call, Consumer<Sample<R>> completed, Duration pause) {
+        Wait response = new Wait(null, () -> {});
+        context.call(call, result -> {
+            completed.accept(result);
+            if (response.isCurrent()) {
+                // a rejected command is not proposed again at once
+                sleep(Boolean.FALSE.equals(result.value()) ? RETRY_INTERVAL : pause);
+            }
+        });
+    }
+
+    void sleep(Duration pause) {
+        if (pause.isZero()) {
+            beginRound();
+        } else {
+            new Wait(pause, this::beginRound);
+        }
+    }
+}

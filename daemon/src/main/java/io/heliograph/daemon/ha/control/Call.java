@@ -1,0 +1,59 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Something that the controller asks its environment to do. Every call completes exactly once, with {@link Event.Completed}, also after a
+ * failure or a timeout.
+ *
+ * @param <R> the result
+ */
+public sealed interface Call<R> {
+
+    /**
+     * Reads a server's status with the monitoring login.
+     *
+     * @param maxConnectionAge an older connection is replaced first
+     */
+    record Probe(Monitoring.Kind kind, HostPort server, Duration maxConnectionAge)
+            implements Call<Outcome<ServerStatus>> {}
+
+    /**
+     * Reads a server's status on the cluster's admin connection, after taking the server's lock on it if necessary. Taking the lock kills
+     * the connection that held it, so that no statement of an earlier leader runs after this read.
+     */
+    record ReadLocked(String alias, HostPort server) implements Call<Outcome<ServerStatus>> {}
+
+    /** Runs an operation on the connection of the last {@link ReadLocked}; never reconnects. The guard is checked before each statement. */
+    record Execute<T>(String alias, HostPort server, Operation<T> operation, Guard guard) implements Call<Outcome<T>> {}
+
+    /** Lists the scheduled events that the operator has disabled on a master, as {@code schema.name}. Takes no lock. */
+    record ReadDisabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
+
+    /** True if this node was the leader after the call began, and has applied everything that was committed before. */
+    record Barrier() implements Call<Boolean> {}
+
+    /**
+     * Appends to the Raft log; true if the command was applied and changed the state. The environment fills in the key prefix and the IP
+     * addresses of a master.
+     */
+    record Commit(Command command) implements Call<Boolean> {}
+
+    /** Collects the reports of the voters that respond in time, this node included. Their ages are as of the completion. */
+    record AskPeers(Set<String> aliases) implements Call<List<Report>> {}
+
+    /** Sends {@link Query.Fence} to all responsive nodes, this one included. Returns one step that is pending; empty if none is. */
+    record FencePeers(String alias, long reparentId) implements Call<String> {}
+
+    /** Runs {@code hooks.pre-failover}. Returns why it vetoes the failover; empty if it succeeded. */
+    record RunHook(String alias, HostPort master) implements Call<String> {}
+}

@@ -1,0 +1,484 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.AckState;
+import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.ServerHistory;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.daemon.ha.rules.Assessment;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.DataLoss;
+import io.heliograph.daemon.ha.rules.Evidence;
+import io.heliograph.daemon.ha.rules.Reconcile;
+import io.heliograph.daemon.ha.rules.Replicas;
+import io.heliograph.daemon.ha.rules.Round;
+import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/**
+ * The failover side of one monitored MySQL cluster. On every node that has a login, it collects evidence and assesses the readiness. On the
+ * leader, it also starts automatic failovers, executes reparents, and reconciles the servers.
+ */
+final class ClusterController {
+
+    /** A majority of the nodes, and the replicas, must have lost the master for this long. */
+    private static final Duration DEAD_MASTER_DELAY = Duration.ofMillis(1_400);
+    /** An older round says nothing about the master. */
+    private static final Duration ROUND_TTL = Duration.ofSeconds(5);
+    /** When an intermediate master has been unreachable this long, its replicas are repointed to the master. */
+    private static final Duration ORPHAN_DELAY = Duration.ofSeconds(10);
+    /** The result of the pre-failover hook is reused for this long; then the hook runs again. */
+    private static final Duration HOOK_TTL = Duration.ofSeconds(30);
+
+    private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
+    /** An older list of disabled events is not trusted. */
+    private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
+
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+    private static final Duration REPAIR_INTERVAL = Duration.ofSeconds(1);
+
+    /** This node's monitoring. */
+    interface Probes {
+        /** The last result of each server, with ages as of the current step. */
+        Map<HostPort, ProbeResult> report(String alias);
+
+        ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses);
+    }
+
+    /** What this node knows about one master. A new master gets a new object. */
+    private static final class Tenure {
+        private final HostPort master;
+        private final Evidence evidence;
+        private final Streak deadStreak = new Streak();
+        private @Nullable Sample<List<Report>> lastRound;
+        /** Why the hook vetoes a failover; empty if it succeeded. */
+        private @Nullable Sample<String> hookResult;
+
+        private boolean isHookRunning;
+        /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
+        private @Nullable Sample<Set<String>> disabledEvents;
+
+        private @Nullable Moment eventsQueried;
+
+        Tenure(HostPort master) {
+            this.master = master;
+            this.evidence = new Evidence(master);
+        }
+    }
+
+    private final String alias;
+    private final Context context;
+    private final Probes probes;
+    private final boolean hasHook;
+    private final AdminLoop loop;
+    private final PeerFence peerFence;
+
+    private @Nullable Tenure tenure;
+    private @Nullable Tenure previousTenure;
+    private @Nullable Execution execution;
+    private @Nullable Guard guard;
+    private boolean isCommitting;
+
+    ClusterController(String alias, Context context, Probes probes, Controller.Settings settings) {
+        this.alias = alias;
+        this.context = context;
+        this.probes = probes;
+        this.hasHook = settings.hasPreFailoverHook();
+        this.loop = new AdminLoop(alias, context, this::decide);
+        this.peerFence = new PeerFence(alias, context, probes);
+    }
+
+    // ---- inputs
+
+    /** Call for each completed periodic probe of one of the cluster's servers, after {@link Probes#report} includes it. */
+    void onProbe(HostPort server, Sample<Outcome<ServerStatus>> result) {
+        cluster().ifPresent(cluster -> {
+            tenure(cluster).evidence.observe(cluster, server, result);
+            if (cluster.needsReconciling()) {
+                if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
+                    refreshEvents(cluster);
+                }
+                advance();
+            }
+        });
+    }
+
+    /**
+     * Call after each round that evaluated this cluster, on leader and followers.
+     *
+     * @param isMasterDead whether the diagnosis is {@code dead-master}, disregarding maintenance; false without a monitoring quorum
+     */
+    void onRound(Sample<List<Report>> reports, boolean isMasterDead) {
+        cluster().ifPresent(cluster -> {
+            Tenure current = tenure(cluster);
+            current.lastRound = reports;
+            current.deadStreak.observe(reports, isMasterDead);
+            advance();
+        });
+    }
+
+    /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
+    void advance() {
+        RegisteredCluster cluster = cluster()
+                .filter(each -> context.isLeader() && each.needsReconciling())
+                .orElse(null);
+        Guard before = guard;
+        guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
+        if (cluster == null || (before != null && before.term() != context.leaderTerm())) {
+            close();
+        }
+        if (cluster == null) {
+            return;
+        }
+        if (loop.isRunning() && !Objects.equals(before, guard)) {
+            loop.hurry();
+        }
+        loop.tick();
+        Map<HostPort, ProbeResult> view = cluster.isDemoting() && loop.isRunning() ? Map.of() : ownView(cluster);
+        maintainSemiSync(cluster, view);
+        if (!loop.isRunning()
+                && (cluster.isReparenting()
+                        || failover(cluster, view).isPresent()
+                        || !repairs(cluster, view).isEmpty())) {
+            loop.start(cluster.monitoring().orElseThrow().servers().stream()
+                    .filter(server ->
+                            !view.containsKey(server) || view.get(server).isReachable())
+                    .toList());
+        }
+    }
+
+    /** Null while it waits for nothing but probes and calls. Can change in any step. */
+    @Nullable
+    Moment wakeAt() {
+        return loop.wakeAt();
+    }
+
+    /** See {@link Query.Fence}. */
+    String fence(long reparentId) {
+        return peerFence.fence(reparentId, loop.isRunning());
+    }
+
+    /** The cluster is no longer monitored, or this node no longer leads in the same term. */
+    void close() {
+        loop.stop();
+        execution = null;
+    }
+
+    // ---- outputs
+
+    /** For {@link Report#deadMasters}; empty while this node reaches the master. */
+    Optional<MasterEvidence> evidence() {
+        return cluster().flatMap(cluster -> Optional.ofNullable(
+                        probes.report(alias).get(cluster.master().address()))
+                .filter(master -> !master.isReachable())
+                .map(master -> ownEvidence(cluster)));
+    }
+
+    /** Assesses the cluster now, from this node's probes; empty until every server has been probed. */
+    Optional<Readiness> readiness() {
+        return cluster().flatMap(cluster -> {
+            Map<HostPort, ProbeResult> view = ownView(cluster);
+            return view.keySet().containsAll(cluster.monitoring().orElseThrow().servers())
+                    ? Optional.of(assess(cluster, view).readiness())
+                    : Optional.empty();
+        });
+    }
+
+    /** What the running reparent waits for before its master is writable, on any node; empty if it makes progress, or there is none. */
+    Optional<Blocker> waitingFor() {
+        return cluster()
+                .map(RegisteredCluster::reparentOrNull)
+                .filter(reparent ->
+                        reparent.phase() == Reparent.Phase.DEMOTING || reparent.phase() == Reparent.Phase.PROMOTING)
+                .flatMap(reparent -> reparent.timeline().stream().reduce((earlier, later) -> later))
+                .filter(step -> step.type() == Step.Type.BLOCKED)
+                .map(step -> Blocker.parse(step.text()));
+    }
+
+    // ---- the leader
+
+    /** One round of the {@link AdminLoop}. */
+    private void decide(Sample<Map<HostPort, ServerStatus>> statuses) {
+        RegisteredCluster cluster = cluster().orElse(null);
+        if (cluster == null) {
+            close();
+            return;
+        }
+        Map<HostPort, ProbeResult> view =
+                Replicas.view(cluster, probes.names(cluster, statuses.value()), statuses.value());
+        Optional<Reparent> failover = failover(cluster, view);
+        if (failover.isPresent()) {
+            begin(cluster, failover.get(), !view.containsKey(cluster.master().address()));
+        } else if (cluster.isReparenting()) {
+            List<Action.Run> repairs = phase(cluster) == Reparent.Phase.REPOINTING ? repairs(cluster, view) : List.of();
+            Execution current = execution(cluster);
+            current.round(
+                    new Round(
+                            cluster,
+                            statuses.with(view),
+                            current.attempt(),
+                            DataLoss.of(evidence(cluster, ownView(cluster))),
+                            context.now()),
+                    repairs);
+        } else {
+            List<Action.Run> repairs = repairs(cluster, view);
+            Map<HostPort, ProbeResult> probed = ownView(cluster);
+            if (!repairs.isEmpty()) {
+                loop.act(cluster, repairs, (run, result) -> {}, () -> REPAIR_INTERVAL);
+            } else if (failover(cluster, probed).isPresent()
+                    || !repairs(cluster, probed).isEmpty()) {
+                // the periodic probes are behind, or a server has not responded to the admin login
+                loop.sleep(RETRY_INTERVAL);
+            } else {
+                close();
+            }
+        }
+    }
+
+    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted master to itself. */
+    private Optional<Reparent> failover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        HostPort master = cluster.master().address();
+        Tenure current = tenure(cluster);
+        ProbeResult probe = view.get(master);
+        boolean isReachable = probe != null && probe.isReachable();
+        boolean isDead = current.deadStreak.heldFor(DEAD_MASTER_DELAY) && isFresh(current.lastRound, ROUND_TTL);
+        boolean mayHaveRestarted = probe != null && !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
+        if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? mayHaveRestarted : isDead)) {
+            return Optional.empty();
+        }
+        Assessment assessment = assess(cluster, view);
+        if (probe != null && isReachable) {
+            return assessment.mayReopenMaster()
+                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only"))
+                    : Optional.empty();
+        }
+        if (!(assessment.readiness() instanceof Readiness.Ready)) {
+            return Optional.empty();
+        }
+        DataLoss loss = DataLoss.of(assessment.evidence());
+        GtidSet minimum = loss.minimum(cluster.policy().maxDataLossMillis()).orElse(GtidSet.NONE);
+        return Optional.of(automatic(cluster, view, minimum, "the master did not respond")
+                .with(
+                        loss.positions().isEmpty()
+                                ? List.of()
+                                : List.of(Execution.writesStopped(context.now(), master, loss))));
+    }
+
+    private static Reparent automatic(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, GtidSet minimum, String cause) {
+        HostPort master = cluster.master().address();
+        String minimumGtids = cluster.policy().maxDataLossMillis() > 0 ? minimum.toString() : "";
+        Map<HostPort, ProbeResult> reachable = new HashMap<>(view);
+        reachable.values().removeIf(each -> !each.isReachable());
+        return Reparent.of(
+                Reparent.Kind.AUTOMATIC_FAILOVER,
+                master,
+                master,
+                new Reparent.Baseline(
+                        cluster.semiSync(), List.of(), Replicas.stopped(cluster, reachable), minimumGtids),
+                "automatic failover: " + cause);
+    }
+
+    /** Runs the pre-failover hook first, unless the master is only made writable again. The hook blocks neither this nor another cluster. */
+    private void begin(RegisteredCluster cluster, Reparent failover, boolean isMasterDead) {
+        Tenure current = tenure(cluster);
+        Reparent begun = failover;
+        if (hasHook && isMasterDead) {
+            if (!isFresh(current.hookResult, HOOK_TTL)) {
+                runHook(current);
+                loop.sleep(RETRY_INTERVAL);
+                return;
+            }
+            begun = failover.with(
+                    List.of(new Step(context.now().millis(), Step.Type.HOOK, "the pre-failover hook succeeded")));
+        }
+        Command command = new Command.BeginReparent(
+                alias, cluster.revision().value(), begun, context.now().millis());
+        loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
+    }
+
+    private void runHook(Tenure current) {
+        if (!current.isHookRunning) {
+            current.isHookRunning = true;
+            context.call(new Call.RunHook(alias, current.master), result -> {
+                current.isHookRunning = false;
+                current.hookResult = result;
+                loop.hurry();
+            });
+        }
+    }
+
+    private Execution execution(RegisteredCluster cluster) {
+        Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+        Execution current = execution;
+        if (current == null || current.attempt().id() != reparent.id()) {
+            current = new Execution(context, loop, cluster);
+            execution = current;
+            Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
+            Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
+            if (reparent.isFailover() && events != null && isFresh(events, EVENTS_TTL)) {
+                current.attempt().setDisabledEvents(events.value());
+            }
+        }
+        return current;
+    }
+
+    private List<Action.Run> repairs(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        long millis = context.now().millis();
+        // during a pause, the operator may be rearranging the replicas
+        Predicate<HostPort> isDead = server -> context.state().pausedUntil(cluster) <= millis
+                && Optional.ofNullable(probes.report(alias).get(server))
+                        .filter(probe -> probe.state() == ProbeResult.State.UNREACHABLE
+                                && probe.sinceMillis() > ORPHAN_DELAY.toMillis())
+                        .isPresent();
+        return Reconcile.repairs(cluster, view, isDead, millis);
+    }
+
+    /** Records in the log what the next failover needs to know about semi-sync, or that it cannot rely on it. */
+    private void maintainSemiSync(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        boolean isSettled = !cluster.isDemoting() && phase(cluster) != Reparent.Phase.PROMOTING;
+        if (isCommitting || !isSettled || cluster.policy().semiSync().requiredAcks() == 0) {
+            return;
+        }
+        Evidence evidence = tenure(cluster).evidence;
+        AckState acks =
+                Reconcile.ackState(cluster, view, evidence, context.now().millis());
+        if (evidence.mustSuspend()) {
+            context.log(
+                    Level.WARN,
+                    "Automatic failover of " + alias + " suspended: commits on "
+                            + cluster.master().address() + " no longer wait for enough semi-sync ACKs");
+            commit(new Command.SuspendFailover(alias));
+        } else if (!acks.equals(cluster.acks())) {
+            commit(new Command.SetAckState(alias, cluster.revision().value(), acks));
+        }
+    }
+
+    private void commit(Command command) {
+        isCommitting = true;
+        context.call(new Call.Commit(command), done -> isCommitting = false);
+    }
+
+    // ---- evidence
+
+    private Assessment assess(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        boolean hasLostSemiSync =
+                cluster.policy().isAutomatic() && tenure(cluster).evidence.hasLostSemiSync();
+        return new Assessment(
+                cluster,
+                view,
+                evidence(cluster, view),
+                context.state().pausedUntil(cluster),
+                context.now().millis(),
+                hasHook,
+                hasLostSemiSync);
+    }
+
+    /** The evidence of all nodes about a dead master; otherwise this node's. */
+    private List<MasterEvidence> evidence(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        Sample<List<Report>> round = tenure(cluster).lastRound;
+        ProbeResult master = view.get(cluster.master().address());
+        MasterEvidence own = ownEvidence(cluster);
+        if (round == null
+                || (master != null && master.isReachable())
+                || (!cluster.isDemoting() && !isFresh(round, ROUND_TTL))) {
+            return List.of(own);
+        }
+        long age = context.moment().since(round.received()).toMillis();
+        List<MasterEvidence> all = round.value().stream()
+                .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
+                .map(each -> each.olderBy(age))
+                // only the leader runs the hook, and it knows the latest result
+                .map(each -> context.isLeader() ? each.withHookVeto(own.hookVeto()) : each)
+                .toList();
+        return all.isEmpty() ? List.of(own) : all;
+    }
+
+    private MasterEvidence ownEvidence(RegisteredCluster cluster) {
+        Tenure current = tenure(cluster);
+        ProbeResult master = probes.report(alias).get(current.master);
+        return current.evidence.asOf(
+                context.moment(),
+                master == null ? ServerHistory.NEVER : master.history().sentMillis(),
+                hookVeto(current));
+    }
+
+    private String hookVeto(Tenure current) {
+        Sample<List<Report>> round = current.lastRound;
+        if (!hasHook
+                && context.isLeader()
+                && round != null
+                && round.value().stream().anyMatch(Report::hasPreFailoverHook)) {
+            return "hooks.pre-failover is set on another node, but not on the leader";
+        }
+        Sample<String> result = current.hookResult;
+        return result != null && context.isLeader() && current.deadStreak.holds() && isFresh(result, HOOK_TTL)
+                ? result.value()
+                : "";
+    }
+
+    private void refreshEvents(RegisteredCluster cluster) {
+        Tenure current = tenure(cluster);
+        Moment last = current.eventsQueried;
+        if (cluster.policy().isAutomatic()
+                && !cluster.isReparenting()
+                && (last == null || context.moment().isAfter(last.plus(EVENTS_INTERVAL)))) {
+            current.eventsQueried = context.moment();
+            context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()
+                    .result()
+                    .ifPresent(events -> current.disabledEvents = result.with(events)));
+        }
+    }
+
+    private boolean isFresh(@Nullable Sample<?> sample, Duration limit) {
+        return sample != null && !context.moment().isAfter(sample.received().plus(limit));
+    }
+
+    private Map<HostPort, ProbeResult> ownView(RegisteredCluster cluster) {
+        return Candidates.withErrantTransactions(cluster, probes.report(alias));
+    }
+
+    private Tenure tenure(RegisteredCluster cluster) {
+        Tenure current = tenure;
+        if (current == null || !current.master.equals(cluster.master().address())) {
+            previousTenure = current;
+            current = new Tenure(cluster.master().address());
+            tenure = current;
+        }
+        return current;
+    }
+
+    private static Reparent.Phase phase(RegisteredCluster cluster) {
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent == null ? Reparent.Phase.DONE : reparent.phase();
+    }
+
+    private Optional<RegisteredCluster> cluster() {
+        return context.state().clusters().get(alias).filter(cluster -> cluster.monitoring()
+                .isPresent());
+    }
+}

@@ -1,0 +1,131 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.fsm.ReplicatedState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.event.Level;
+
+/** The step in progress, as the parts of the controller see it: its time, the state of the node, and the way to cause effects. */
+final class Context {
+
+    private static final Duration FAILURE_LOG_INTERVAL = Duration.ofMinutes(1);
+
+    private final Supplier<ReplicatedState> state;
+    private final Map<Long, Consumer<Sample<?>>> continuations = new HashMap<>();
+    /** The cluster for which each running call was started. */
+    private final Map<Long, String> owners = new HashMap<>();
+    /** When each recent exception was logged, by cluster and place. */
+    private final Map<String, Moment> failures = new HashMap<>();
+    /** The cluster that is being handled; empty for none. */
+    private String alias = "";
+
+    private List<Effect> effects = new ArrayList<>();
+    private Now now = new Now(new Moment(0), Instant.EPOCH);
+    private long lastId;
+    private long leaderTerm;
+    private int voters = 1;
+
+    Context(Supplier<ReplicatedState> state) {
+        this.state = state;
+    }
+
+    /** Begins a step, and returns the list that receives its effects. */
+    List<Effect> begin(Now time) {
+        now = time;
+        effects = new ArrayList<>();
+        return effects;
+    }
+
+    Now now() {
+        return now;
+    }
+
+    Moment moment() {
+        return now.monotonic();
+    }
+
+    /** Whether less than {@code duration} has passed since {@code start}. */
+    boolean isWithin(Duration duration, Moment start) {
+        return moment().nanos() - start.nanos() < duration.toNanos();
+    }
+
+    ReplicatedState state() {
+        return state.get();
+    }
+
+    void setLeadership(Event.LeadershipChanged change) {
+        leaderTerm = change.leaderTerm();
+        voters = change.voters();
+    }
+
+    /** 0 if this node does not lead. */
+    long leaderTerm() {
+        return leaderTerm;
+    }
+
+    boolean isLeader() {
+        return leaderTerm != 0;
+    }
+
+    int voters() {
+        return voters;
+    }
+
+    void emit(Effect effect) {
+        effects.add(effect);
+    }
+
+    void log(Level level, String message) {
+        emit(new Effect.Log(level, message));
+    }
+
+    /** Starts a call. The continuation runs in the step that completes it. */
+    @SuppressWarnings("unchecked") // the environment completes a Call<R> with an R
+    <R> void call(Call<R> call, Consumer<Sample<R>> continuation) {
+        continuations.put(++lastId, result -> continuation.accept((Sample<R>) result));
+        owners.put(lastId, alias);
+        emit(new Effect.Start(lastId, call));
+    }
+
+    /** Runs an action for one cluster, which owns the calls that it starts. Logs an exception, so that other clusters continue. */
+    void runFor(String cluster, Runnable action) {
+        String outer = alias;
+        alias = cluster;
+        try {
+            action.run();
+        } catch (RuntimeException e) {
+            String place = Arrays.stream(e.getStackTrace())
+                    .filter(frame -> frame.getClassName().startsWith("io.heliograph."))
+                    .findFirst()
+                    .map(frame -> " at " + frame)
+                    .orElse("");
+            failures.values().removeIf(logged -> !isWithin(FAILURE_LOG_INTERVAL, logged));
+            if (failures.putIfAbsent(cluster + place, moment()) == null) {
+                log(Level.ERROR, "Cannot evaluate cluster '" + cluster + "'; retrying: " + e + place);
+            }
+        } finally {
+            alias = outer;
+        }
+    }
+
+    /** The cluster that owns a call; empty for a probe or a monitoring round. */
+    String clusterOf(Event.Completed completed) {
+        return owners.getOrDefault(completed.id(), "");
+    }
+
+    void complete(Event.Completed completed) {
+        owners.remove(completed.id());
+        Objects.requireNonNull(continuations.remove(completed.id())).accept(completed.result());
+    }
+}

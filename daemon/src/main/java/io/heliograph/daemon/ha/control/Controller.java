@@ -1,0 +1,400 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/**
+ * Monitors all clusters and performs their switchovers and failovers: events in, effects out. It reads no clock, starts no thread and does
+ * no I/O, so that the simulation runs this very class.
+ *
+ * <p>Threads: one at a time.
+ */
+public final class Controller {
+
+    /** How long a promotion that a hook reports stays valid. */
+    public static final Duration HOOK_VALIDITY = Duration.ofSeconds(4);
+
+    /** The state is searched for changes at most once in a millisecond for each this many clusters. */
+    private static final int CLUSTERS_PER_MILLI = 50;
+
+    private static final int MANY_CLUSTERS = 50;
+    /** Between two attempts of a leader without a login to transfer its leadership. */
+    private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * @param kinds the types of database that this node has a login for
+     * @param replicaInterval between two probes of a replica
+     * @param blankAfter the keys of a dead master are blanked after this time; zero for never
+     * @param isSameHost whether a host name refers to a server; must not block
+     */
+    public record Settings(
+            Set<Monitoring.Kind> kinds,
+            Duration replicaInterval,
+            Duration blankAfter,
+            boolean hasPreFailoverHook,
+            BiPredicate<HostPort, String> isSameHost) {}
+
+    /** A monitored cluster. */
+    private static final class Entry {
+        private RegisteredCluster cluster;
+        /** Null for PostgreSQL, and on a node without a login. */
+        private @Nullable ClusterController controller;
+
+        private @Nullable ClusterStatus status;
+        /** The diagnosis that {@link #status} was composed of. */
+        private Diagnosis shown = Diagnosis.NONE;
+        /** When the status is composed again; null for the next tick. */
+        private @Nullable Moment refreshAt;
+        /** When the next pause, maintenance or cooldown ends, in milliseconds since 1970. */
+        private long expiryMillis = Long.MAX_VALUE;
+
+        Entry(RegisteredCluster cluster) {
+            this.cluster = cluster;
+        }
+    }
+
+    private final Settings settings;
+    private final Context context;
+    private final ProbeScheduler probes;
+    private final Monitor monitor;
+    private final Map<String, Entry> clusters = new LinkedHashMap<>();
+    /** The {@link ClusterController#wakeAt} of the few clusters that have one. */
+    private final Map<String, Moment> deadlines = new LinkedHashMap<>();
+
+    /** The end of the pause of all clusters, as last seen. */
+    private long pausedUntil;
+
+    private boolean hasStateChanged;
+    // the earliest moment for each action; null for at once
+    private @Nullable Moment scanAt;
+    private @Nullable Moment tickAt;
+    private @Nullable Moment transferAt;
+    /** The last {@link Effect.WakeAt} that has not been answered. */
+    private @Nullable Moment wakeAt;
+
+    /**
+     * @param state the replicated state, which the controller only reads. It may change at any time; the controller first reads
+     *     it at {@link Event.Applied} or {@link Event.LeadershipChanged}
+     */
+    public Controller(Supplier<ReplicatedState> state, Settings settings) {
+        this.settings = settings;
+        this.context = new Context(state);
+        this.probes = new ProbeScheduler(context, settings, this::onProbe);
+        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound);
+    }
+
+    /**
+     * Handles one event. An exception while handling one cluster becomes an {@link Effect.Log} of the level {@code ERROR}, and does not
+     * affect the others.
+     *
+     * @return the effects, in the order in which to perform them
+     */
+    public List<Effect> step(Event event, Now now) {
+        List<Effect> effects = context.begin(now);
+        // calls that have started must reach the environment, even if the rest of the step fails
+        context.runFor("", () -> handle(event));
+        context.runFor("", this::runTimers);
+        return effects;
+    }
+
+    private void handle(Event event) {
+        hasStateChanged |= event instanceof Event.Applied;
+        if (event instanceof Event.LeadershipChanged change) {
+            onLeadershipChanged(change);
+        }
+        if (hasStateChanged && hasCome(scanAt)) {
+            scanState();
+        }
+        if (event instanceof Event.Tick) {
+            wakeAt = null;
+        } else if (event instanceof Event.ConnectionLost lost) {
+            probes.onConnectionLost(lost.server());
+        } else if (event instanceof Event.Request request) {
+            context.runFor("", () -> context.emit(new Effect.Reply(request.id(), answer(request.query()))));
+        } else if (event instanceof Event.Completed completed) {
+            onCompleted(completed);
+        }
+    }
+
+    private boolean hasCome(@Nullable Moment moment) {
+        return moment == null || !moment.isAfter(context.moment());
+    }
+
+    private void runTimers() {
+        if (!clusters.isEmpty() && hasCome(tickAt)) {
+            tickAt = context.moment().plus(ProbeScheduler.TICK);
+            context.runFor("", this::tick);
+        }
+        for (String alias : List.copyOf(deadlines.keySet())) {
+            if (hasCome(deadlines.get(alias))) {
+                control(alias, ClusterController::advance);
+                // a deadline that stays in the past must not make the loop spin
+                deadlines.computeIfPresent(alias, (unused, at) -> hasCome(at) ? tickAt : at);
+            }
+        }
+        Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
+        next = earlier(next, hasStateChanged ? scanAt : null);
+        for (Moment deadline : deadlines.values()) {
+            next = earlier(next, deadline);
+        }
+        if (next != null && !next.equals(wakeAt)) {
+            wakeAt = next;
+            context.emit(new Effect.WakeAt(next));
+        }
+    }
+
+    private static @Nullable Moment earlier(@Nullable Moment one, @Nullable Moment other) {
+        return one == null || (other != null && one.isAfter(other)) ? other : one;
+    }
+
+    private void tick() {
+        probes.tick();
+        long millis = context.now().millis();
+        for (Entry entry : clusters.values()) {
+            if (entry.expiryMillis <= millis) {
+                update(entry, entry.cluster);
+            } else if (hasCome(entry.refreshAt)) {
+                show(entry);
+            }
+        }
+        if (context.isLeader() && !settings.kinds().contains(Monitoring.Kind.MYSQL) && hasCome(transferAt)) {
+            context.state().clusters().toReconcile().stream().findFirst().ifPresent(cluster -> {
+                transferAt = context.moment().plus(TRANSFER_INTERVAL);
+                context.log(
+                        Level.WARN,
+                        "Cannot reparent " + cluster.alias()
+                                + " without a login (topology.mysql); transferring leadership");
+                context.emit(new Effect.TransferLeadership());
+            });
+        }
+    }
+
+    private void onLeadershipChanged(Event.LeadershipChanged change) {
+        boolean isNewTerm = change.leaderTerm() != context.leaderTerm();
+        context.setLeadership(change);
+        if (isNewTerm) {
+            monitor.onLeadershipChanged();
+        }
+        scanState();
+        clusters.forEach((alias, entry) -> {
+            control(alias, ClusterController::advance);
+            entry.refreshAt = null;
+        });
+    }
+
+    /** Finds the clusters that are new, changed or gone. */
+    @SuppressWarnings("ReferenceEquality") // each change makes a new object
+    private void scanState() {
+        ReplicatedState state = context.state();
+        boolean hasPauseChanged = pausedUntil != state.pausedUntil();
+        pausedUntil = state.pausedUntil();
+        int monitored = 0;
+        for (RegisteredCluster cluster : state.clusters().monitored()) {
+            monitored++;
+            Entry entry = clusters.get(cluster.alias());
+            if (entry == null) {
+                entry = new Entry(cluster);
+                clusters.put(cluster.alias(), entry);
+                update(entry, cluster);
+            } else if (entry.cluster != cluster || hasPauseChanged) {
+                update(entry, cluster);
+            }
+        }
+        // after the additions, so that the servers of a renamed cluster keep their connections
+        if (monitored < clusters.size()) {
+            List.copyOf(clusters.keySet()).forEach(this::catchUp);
+        }
+        hasStateChanged = false;
+        scanAt = context.moment().plus(Duration.ofMillis(clusters.size() / CLUSTERS_PER_MILLI));
+    }
+
+    /** Applies a change of one known cluster without waiting for the next scan. */
+    @SuppressWarnings("ReferenceEquality") // each change makes a new object
+    private void catchUp(String alias) {
+        Entry entry = clusters.get(alias);
+        if (entry == null) {
+            return;
+        }
+        RegisteredCluster cluster = context.state().clusters().get(alias).orElse(null);
+        if (cluster == null || cluster.monitoring().isEmpty()) {
+            closeController(entry);
+            clusters.remove(alias);
+            probes.remove(alias);
+            monitor.remove(alias);
+            context.emit(new Effect.Show(alias, null));
+        } else if (cluster != entry.cluster) {
+            update(entry, cluster);
+        }
+    }
+
+    private void update(Entry entry, RegisteredCluster cluster) {
+        String alias = cluster.alias();
+        entry.cluster = cluster;
+        long millis = context.now().millis();
+        entry.expiryMillis = LongStream.concat(
+                        LongStream.of(pausedUntil, cluster.restrictions().cooldownUntil()),
+                        cluster.restrictions().pauses().stream().mapToLong(FailoverRestrictions.Pause::until))
+                .filter(until -> until > millis)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
+        if (kind != Monitoring.Kind.MYSQL || !settings.kinds().contains(kind)) {
+            closeController(entry);
+        } else if (entry.controller == null) {
+            entry.controller = new ClusterController(alias, context, probes, settings);
+        }
+        monitor.update(cluster);
+        context.runFor(alias, () -> probes.update(cluster));
+        control(alias, ClusterController::advance);
+        show(entry);
+    }
+
+    private void closeController(Entry entry) {
+        control(entry.cluster.alias(), ClusterController::close);
+        entry.controller = null;
+        deadlines.remove(entry.cluster.alias());
+    }
+
+    /** Calls the cluster's controller, if it has one, and notes its deadline. */
+    private void control(String alias, Consumer<ClusterController> action) {
+        Entry entry = clusters.get(alias);
+        ClusterController controller = entry == null ? null : entry.controller;
+        if (controller != null) {
+            context.runFor(alias, () -> action.accept(controller));
+            context.runFor(alias, () -> deadlines.compute(alias, (unused, before) -> controller.wakeAt()));
+        }
+    }
+
+    /** As {@link #control}, for a result; empty without a controller, or after an exception. */
+    private <T> Optional<T> ask(String alias, Function<ClusterController, Optional<T>> question) {
+        List<T> answer = new ArrayList<>(1);
+        control(alias, controller -> question.apply(controller).ifPresent(answer::add));
+        return answer.stream().findFirst();
+    }
+
+    private void onCompleted(Event.Completed completed) {
+        String alias = context.clusterOf(completed);
+        catchUp(alias);
+        context.runFor(alias, () -> context.complete(completed));
+        control(alias, controller -> {}); // its deadline may have changed
+        refreshSoon(alias);
+    }
+
+    private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result) {
+        catchUp(alias);
+        control(alias, controller -> controller.onProbe(server, result));
+        refreshSoon(alias);
+    }
+
+    private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead) {
+        control(alias, controller -> controller.onRound(reports, isMasterDead));
+        Entry entry = Objects.requireNonNull(clusters.get(alias));
+        if (monitor.diagnosis(alias).equals(entry.shown)) {
+            refreshSoon(alias);
+        } else {
+            show(entry);
+        }
+    }
+
+    /** With many clusters, each waits for its periodic refresh: assessing it after each probe would delay the probes. */
+    private void refreshSoon(String alias) {
+        Entry entry = clusters.get(alias);
+        if (entry != null && clusters.size() < MANY_CLUSTERS) {
+            entry.refreshAt = null;
+        }
+    }
+
+    /** Composes the cluster's status, and emits it if it has changed. */
+    private void show(Entry entry) {
+        String alias = entry.cluster.alias();
+        entry.refreshAt = context.moment().plus(probes.masterInterval(alias));
+        entry.shown = monitor.diagnosis(alias);
+        Readiness readiness = ask(alias, ClusterController::readiness).orElse(null);
+        Blocker waitingFor = ask(alias, ClusterController::waitingFor).orElse(null);
+        ClusterStatus before = entry.status;
+        ClusterStatus status = entry.shown
+                .with(entry.cluster, waitingFor, readiness, monitor.revisionAge(alias))
+                .status(alias, readiness, before, context.now().wall());
+        if (status.condition() != (before == null ? Condition.NONE : before.condition())) {
+            context.log(
+                    Level.WARN,
+                    "Condition of " + alias + " is " + status.condition().text() + ": " + status.message());
+        }
+        if (!status.equals(before)) {
+            entry.status = status;
+            context.emit(new Effect.Show(alias, status));
+        }
+    }
+
+    private Object answer(Query<?> query) {
+        if (query instanceof Query.OwnReport own) {
+            Map<String, MasterEvidence> deadMasters = new HashMap<>();
+            for (String alias : new TreeSet<>(own.aliases())) {
+                catchUp(alias);
+                ask(alias, ClusterController::evidence).ifPresent(evidence -> deadMasters.put(alias, evidence));
+            }
+            return probes.report(own.aliases(), deadMasters);
+        } else if (query instanceof Query.Promotion promotion) {
+            return probes.reportPromotion(promotion.alias(), promotion.master(), true);
+        } else if (query instanceof Query.Fence fence) {
+            return fence(fence.alias(), fence.reparentId());
+        } else if (query instanceof Query.Assess assess) {
+            catchUp(assess.alias());
+            return ask(assess.alias(), ClusterController::readiness);
+        } else if (query instanceof Query.Probes last) {
+            catchUp(last.alias());
+            return probes.report(last.alias());
+        } else if (query instanceof Query.Canonical name) {
+            catchUp(name.alias());
+            return probes.canonical(name.alias(), name.address());
+        }
+        Query.Names names = (Query.Names) query;
+        return probes.copyOfNames(names.cluster(), names.statuses());
+    }
+
+    private String fence(String alias, long reparentId) {
+        catchUp(alias);
+        Entry entry = clusters.get(alias);
+        Reparent reparent = entry == null ? null : entry.cluster.reparentOrNull();
+        if (entry == null || reparent == null || reparent.id() != reparentId) {
+            return "a node does not know of the failover yet";
+        }
+        return entry.controller == null
+                ? ""
+                : ask(alias, controller -> Optional.of(controller.fence(reparentId)))
+                        .orElse("a node has failed to fence the master; see its log");
+    }
+}

@@ -1,0 +1,38 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.net.HostPort;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** An output of {@link Controller#step}. */
+public sealed interface Effect {
+
+    /** Starts a call; its {@link Event.Completed} has the same id. */
+    record Start(long id, Call<?> call) implements Effect {}
+
+    /** Answers the {@link Event.Request} with this id. */
+    record Reply(long id, Object value) implements Effect {}
+
+    /** Asks for an {@link Event.Tick} at this moment or soon after. Replaces the previous request. */
+    record WakeAt(Moment moment) implements Effect {}
+
+    /**
+     * The status of a cluster has changed.
+     *
+     * @param status null if the cluster is no longer monitored
+     */
+    record Show(String alias, @Nullable ClusterStatus status) implements Effect {}
+
+    /** Closes the admin connections of a cluster, and so releases its locks. */
+    record Release(String alias) implements Effect {}
+
+    /** Closes the monitoring connection to a server. */
+    record Disconnect(HostPort server) implements Effect {}
+
+    /** Transfers leadership to a voter that has a login for MySQL. */
+    record TransferLeadership() implements Effect {}
+
+    record Log(Level level, String message) implements Effect {}
+}

@@ -1,0 +1,313 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Master;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.daemon.ha.rules.Attempt;
+import io.heliograph.daemon.ha.rules.DataLoss;
+import io.heliograph.daemon.ha.rules.Round;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** Carries out one switchover or failover in one term: turns the actions of the rules into calls, and keeps the timeline. */
+final class Execution {
+
+    /** Short, because applications cannot write meanwhile. */
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
+    private static final Duration PEER_POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
+    /** A server can be down for weeks before it is repointed. */
+    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(1);
+    /** A shorter wait is ordinary progress, and is not recorded. */
+    private static final Duration BLOCKED_AFTER = Duration.ofSeconds(2);
+
+    private final Context context;
+    private final AdminLoop loop;
+    private final Attempt attempt;
+    private final String alias;
+    private final String title;
+    /** Steps that the log does not have yet. They travel with the next command, so that they delay no failover. */
+    private final List<Step> steps = new ArrayList<>();
+    /** The last operation on each server. Repeating it means that it did not help. */
+    private final Map<HostPort, Operation<?>> lastOperations = new HashMap<>();
+
+    private Streak blocked = new Streak();
+    private String blocker = "";
+    private boolean hasRecordedBlocker;
+    private @Nullable Moment promotedAt;
+
+    Execution(Context context, AdminLoop loop, RegisteredCluster cluster) {
+        Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+        this.context = context;
+        this.loop = loop;
+        this.attempt = new Attempt(reparent.id(), context.moment());
+        this.alias = cluster.alias();
+        this.title = (reparent.isFailover() ? "Failover of " : "Switchover of ") + alias;
+        context.log(
+                Level.INFO,
+                title + " is in the phase " + reparent.phase().name().toLowerCase(Locale.ROOT) + ", from "
+                        + reparent.from() + ": " + reparent.reason());
+    }
+
+    Attempt attempt() {
+        return attempt;
+    }
+
+    /**
+     * @param repairs operations for servers that the reparent leaves alone in this round
+     */
+    void round(Round round, List<Action.Run> repairs) {
+        RegisteredCluster cluster = round.cluster();
+        Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+        attempt.setBeingFenced(cluster.monitoring().orElseThrow().servers().stream()
+                .filter(server -> lastOperations.get(server) instanceof Operation.Fence && loop.isExecuting(server))
+                .findFirst()
+                .orElse(null));
+        List<Action> actions = round.next();
+        List<Action.Run> runs = new ArrayList<>();
+        actions.stream()
+                .filter(Action.Run.class::isInstance)
+                .map(Action.Run.class::cast)
+                .forEach(runs::add);
+        repairs.stream()
+                .filter(repair -> runs.stream().noneMatch(run -> run.server().equals(repair.server())))
+                .toList()
+                .forEach(runs::add);
+        noteBlocker(round, actions, runs);
+
+        for (Action action : actions) {
+            if (action instanceof Action.Publish publish) {
+                publish(round, reparent, publish);
+                return;
+            } else if (action instanceof Action.FenceThroughPeers) {
+                loop.await(new Call.FencePeers(alias, reparent.id()), attempt::peersResponded, PEER_POLL_INTERVAL);
+                return;
+            } else if (action instanceof Action.Enter enter) {
+                enter(reparent, enter);
+                return;
+            } else if (action instanceof Action.SuspendFailover) {
+                note(
+                        Step.Type.BLOCKED,
+                        "too few replicas send ACKs: automatic failover is suspended, and the master falls back to asynchronous replication");
+                loop.await(new Call.Commit(new Command.SuspendFailover(alias)), done -> {}, POLL_INTERVAL);
+                return;
+            } else if (action instanceof Action.ReadDisabledEvents) {
+                context.call(
+                        new Call.ReadDisabledEvents(reparent.from()),
+                        events -> events.value().result().ifPresent(attempt::setDisabledEvents));
+            }
+        }
+        if (!steps.isEmpty() && (hasRecordedBlocker || reparent.phase() == Reparent.Phase.REPOINTING)) {
+            recordSteps(reparent);
+        }
+        boolean isProgress = runs.stream().anyMatch(run -> !run.operation().equals(lastOperations.get(run.server())));
+        runs.forEach(run -> lastOperations.put(run.server(), run.operation()));
+        loop.act(cluster, runs, this::completed, () -> isProgress ? Duration.ZERO : pause(reparent, runs));
+    }
+
+    private Duration pause(Reparent reparent, List<Action.Run> repeated) {
+        Duration elapsed = attempt.elapsed(context.moment());
+        if (reparent.phase() == Reparent.Phase.REPOINTING) {
+            return elapsed.compareTo(Attempt.TIMEOUT) < 0 && repeated.isEmpty()
+                    ? LONGEST_INTERVAL.dividedBy(5)
+                    : LONGEST_INTERVAL;
+        }
+        if (repeated.stream().anyMatch(run -> !(run.operation() instanceof Operation.FindCommittingClient))) {
+            return RETRY_INTERVAL;
+        }
+        return Stream.of(POLL_INTERVAL, elapsed.dividedBy(100), RETRY_INTERVAL)
+                .sorted()
+                .toList()
+                .get(1);
+    }
+
+    private void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
+        attempt.completed(run, result.value());
+        if (result.value().state() != Outcome.State.OK) {
+            return;
+        }
+        if (run.operation() instanceof Operation.Demote) {
+            note(new Step(
+                    context.now().millisAt(result.sent()), Step.Type.WRITES_STOPPED, run.server() + " is demoted"));
+        } else if (run.operation() instanceof Operation.Fence) {
+            note(Step.Type.FENCED, run.server() + " is read-only, and its clients are disconnected");
+        } else if (run.operation() instanceof Operation.Promote) {
+            promotedAt = result.received();
+        } else if (run.operation() instanceof Operation.Repoint repoint) {
+            note(Step.Type.REPOINTED, run.server() + " replicates from " + repoint.source());
+        }
+    }
+
+    /** Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait, too. */
+    private void noteBlocker(Round round, List<Action> actions, List<Action.Run> runs) {
+        String command = round.cluster().isDemoting() ? "heliograph abort " + alias : "";
+        Optional<Blocker> current = runs.stream()
+                .flatMap(run -> attempt.errorOf(run.server()).stream()
+                        .map(error ->
+                                new Blocker(Blocker.Kind.WAITING, run.server(), run.server() + ": " + error, command)))
+                .findFirst()
+                .or(() -> actions.stream()
+                        .filter(Action.Wait.class::isInstance)
+                        .map(wait -> ((Action.Wait) wait).blocker())
+                        .findFirst())
+                .map(each -> each.server() != null && loop.isExecuting(each.server())
+                        ? new Blocker(
+                                each.kind(),
+                                each.server(),
+                                each.server() + " is still executing a statement",
+                                each.command())
+                        : each);
+        current.ifPresent(attempt::waitsFor);
+        String text = current.map(Blocker::text).orElse("");
+        if (!text.equals(blocker)) {
+            blocker = text;
+            blocked = new Streak();
+            hasRecordedBlocker = false;
+        }
+        blocked.observe(round.sample(), current.isPresent());
+        if (!hasRecordedBlocker && blocked.heldFor(BLOCKED_AFTER)) {
+            hasRecordedBlocker = true;
+            note(Step.Type.BLOCKED, text);
+        }
+    }
+
+    private void publish(Round round, Reparent reparent, Action.Publish publish) {
+        List<Step> all = new ArrayList<>(steps);
+        if (reparent.isFailover()
+                && !round.loss().positions().isEmpty()
+                && reparent.timeline().stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
+            all.add(0, writesStopped(context.now(), reparent.from(), round.loss()));
+        }
+        boolean isDemoted = !reparent.isFailover()
+                && Optional.ofNullable(round.sample().value().get(reparent.from()))
+                        .filter(at -> !at.writable())
+                        .isPresent();
+        if (isDemoted && all.stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
+            // the leader has changed, or the response was lost
+            all.add(
+                    0,
+                    new Step(
+                            reparent.timeline().get(0).time(),
+                            Step.Type.WRITES_STOPPED,
+                            reparent.from() + " was demoted at this time or later"));
+        }
+        all.addAll(publish.steps());
+        String reason = publish.reason().substring(0, Math.min(publish.reason().length(), Command.MAX_REASON));
+        Command.SetMaster master = new Command.SetMaster(
+                alias,
+                round.cluster().prefix(),
+                new Master(publish.server(), "", ""),
+                null,
+                false,
+                reason,
+                context.now().millis(),
+                0);
+        loop.await(
+                new Call.Commit(new Command.PromoteMaster(reparent.id(), master, all)),
+                done -> {
+                    if (done.value()) {
+                        steps.clear();
+                        lastOperations.clear();
+                        publish.steps().forEach(this::log);
+                    }
+                },
+                Duration.ZERO);
+    }
+
+    static Step writesStopped(Now now, HostPort master, DataLoss loss) {
+        return new Step(now.millis() - loss.deathMillis(), Step.Type.WRITES_STOPPED, master + " stopped responding");
+    }
+
+    private void enter(Reparent reparent, Action.Enter enter) {
+        List<Step> all = new ArrayList<>(steps);
+        if (enter.phase() == Reparent.Phase.REPOINTING) {
+            all.add(new Step(
+                    context.now().millisAt(Objects.requireNonNullElse(promotedAt, context.moment())),
+                    Step.Type.PROMOTED,
+                    reparent.to() + " accepts writes"));
+        } else {
+            all.add(new Step(
+                    context.now().millis(),
+                    Step.Type.COMPLETED,
+                    enter.errantServers().isEmpty()
+                            ? "all servers replicate from " + reparent.to()
+                            : "errant transactions keep "
+                                    + enter.errantServers().stream()
+                                            .map(HostPort::toString)
+                                            .collect(Collectors.joining(", "))
+                                    + " from rejoining"));
+        }
+        int sent = steps.size();
+        loop.await(
+                new Call.Commit(
+                        new Command.AdvanceReparent(alias, reparent.id(), enter.phase(), enter.errantServers(), all)),
+                done -> {
+                    if (!done.value()) {
+                        return;
+                    }
+                    steps.subList(0, Math.min(sent, steps.size())).clear();
+                    log(all.get(all.size() - 1));
+                    if (enter.phase() == Reparent.Phase.REPOINTING
+                            && !reparent.to().equals(reparent.from())) {
+                        String outage = Step.outageMillis(reparent.with(all).timeline())
+                                .map(millis -> String.format(Locale.ROOT, " in %.1f s", millis / 1000.0))
+                                .orElse("");
+                        context.log(
+                                Level.INFO, title + " completed: " + reparent.from() + " -> " + reparent.to() + outage);
+                    }
+                },
+                Duration.ZERO);
+    }
+
+    private void recordSteps(Reparent reparent) {
+        List<Step> taken = List.copyOf(steps);
+        steps.clear();
+        context.call(
+                new Call.Commit(new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), List.of(), taken)),
+                done -> {
+                    if (!done.value()) {
+                        steps.addAll(0, taken); // the state machine drops a step that it has already
+                    }
+                });
+    }
+
+    private void note(Step.Type type, String text) {
+        note(new Step(context.now().millis(), type, text));
+    }
+
+    private void note(Step step) {
+        steps.add(step);
+        log(step);
+    }
+
+    private void log(Step step) {
+        boolean isProblem = step.type() == Step.Type.BLOCKED
+                || step.type() == Step.Type.ABORTED
+                || step.type() == Step.Type.DATA_LOSS;
+        context.log(
+                isProblem ? Level.WARN : Level.INFO,
+                title + ", " + step.type().text().replace('-', ' ') + ": " + step.text());
+    }
+}

@@ -1,0 +1,590 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.rules.PromotionDetector;
+import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/**
+ * Runs the monitoring rounds: merges the nodes' probe results, and diagnoses each cluster that is not as published. The leader publishes a
+ * promotion when all rounds of {@link #AGREEMENT_PERIOD} agree on it.
+ *
+ * <h2>Failures</h2>
+ *
+ * A leader that was frozen, or has lost its leadership, changes nothing: its command names the revision of the cluster that it was decided
+ * on. A new leader starts to count rounds again; the servers still show the same.
+ */
+final class Monitor {
+
+    /** Between two rounds of the leader, which publishes. */
+    private static final Duration INTERVAL = Duration.ofMillis(200);
+    /** The same for {@link #URGENT_PERIOD} after a change. */
+    private static final Duration URGENT_INTERVAL = INTERVAL.dividedBy(3);
+
+    private static final Duration URGENT_PERIOD = Duration.ofSeconds(10);
+    /** Between two rounds of a follower, which only shows the conditions. */
+    private static final Duration FOLLOWER_INTERVAL = Duration.ofMillis(500);
+    /** A follower pauses for this many times the duration of a slow round, because the leader needs the nodes' reports sooner. */
+    private static final int FOLLOWER_BACKOFF = 5;
+    /** How long all rounds must agree before the publication. The new master must have been probed again meanwhile. */
+    private static final Duration AGREEMENT_PERIOD = Duration.ofMillis(300);
+    /** After a publication, a cluster is not diagnosed for this long. */
+    private static final Duration SETTLING = Duration.ofMillis(700);
+    /** The same while the nodes have not probed all servers. */
+    private static final Duration MAX_SETTLING = Duration.ofSeconds(10);
+    /** After this time without a change, a cluster with a condition is compared less often. */
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(30);
+
+    private static final Duration STABLE_INTERVAL = Duration.ofSeconds(2);
+    /** The same for a condition that can last for months. */
+    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(2);
+    /** The leader does not act on reports that have waited longer, for example while it was frozen. */
+    private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(2);
+    /** Clusters that one round compares. With more, the nodes' reports would come too late. */
+    private static final int MAX_COMPARED = 200;
+    /** Conditions that may be wrong until every server has been probed. */
+    private static final Set<Condition> NEEDS_ALL_SERVERS =
+            EnumSet.of(Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.MASTER_PROBE_FAILED);
+
+    private static final Verdict HEALTHY = Verdict.keep(Condition.NONE);
+
+    interface Listener {
+        /** See {@link ClusterController#onRound}. */
+        void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead);
+    }
+
+    /** What this node remembers of a monitored cluster. */
+    private final class Progress {
+        private RegisteredCluster cluster;
+        private Diagnosis diagnosis = Diagnosis.NONE;
+        /** The last fault of a replica. It ends only when a newer probe contradicts it. */
+        private @Nullable Verdict replicaFault;
+        /** Since when all rounds have agreed on the proposal. */
+        private Moment proposedAt = context.moment();
+        /** When this node first saw the revision: earlier probes belong to another master. */
+        private Moment revisedAt = context.moment();
+        /** When a server, a failover tool or the operator last changed something. */
+        private Moment changedAt = context.moment();
+
+        private Moment comparedAt = context.moment().plus(WARNING_INTERVAL.negated());
+        /** When all servers last had a fresh probe, or else {@link #revisedAt}. */
+        private Moment probedAt = context.moment();
+
+        private Streak masterDead = new Streak();
+        /** The start of the last {@link #masterDead}; outlasts the blanking of the keys. */
+        private @Nullable Moment lostAt;
+        /** Servers that failover tools name as the new master. */
+        private Set<HostPort> named = Set.of();
+
+        private boolean hadQuorum = true;
+        /** Whether each server has been probed once. */
+        private boolean isComplete;
+        /** Whether the log says what the servers had when the master died. */
+        private boolean isRemembered;
+        /** Whether a node does not see it as published. */
+        private boolean isDifferent;
+
+        private boolean isCommitting;
+
+        Progress(RegisteredCluster cluster) {
+            this.cluster = cluster;
+        }
+
+        boolean hasProposal() {
+            return diagnosis.verdict().masterOrNull() != null;
+        }
+
+        boolean isDue() {
+            boolean isSettled = !isDifferent
+                    && diagnosis.verdict().equals(HEALTHY)
+                    && errantServers(cluster).isEmpty();
+            if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
+                return false;
+            }
+            Condition condition = diagnosis.verdict().condition();
+            // a replica can be off for months, but a master can be waiting for the nodes
+            boolean isUrgent = hasProposal()
+                    || cluster.isDemoting()
+                    || condition == Condition.NO_MONITORING_QUORUM
+                    || condition == Condition.MASTER_IN_MAINTENANCE
+                    || condition.severity() == Severity.CRITICAL;
+            return context.isWithin(STABLE_AFTER, changedAt)
+                    || !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
+        }
+
+        /** Of more clusters than one round compares, the earliest come first: those that applications wait for. */
+        Moment turn() {
+            if (hasProposal()) {
+                return comparedAt.plus(STABLE_INTERVAL.negated());
+            }
+            boolean isJustPublished = comparedAt.isAfter(revisedAt)
+                    && revisedAt.plus(URGENT_PERIOD).isAfter(comparedAt);
+            return isJustPublished ? comparedAt.plus(STABLE_INTERVAL) : comparedAt;
+        }
+
+        /** Discards what earlier rounds have counted. */
+        void restart() {
+            diagnosis = diagnosis.withoutProposal();
+            masterDead = new Streak();
+            isRemembered = false;
+        }
+
+        void set(Diagnosis next) {
+            if (next.verdict().condition() != diagnosis.verdict().condition()) {
+                changedAt = context.moment();
+            }
+            if (!next.verdict().newMaster().equals(diagnosis.verdict().newMaster())) {
+                proposedAt = context.moment();
+            }
+            diagnosis = next;
+        }
+    }
+
+    private final Context context;
+    private final Duration blankAfter;
+    private final ProbeScheduler probes;
+    private final Listener listener;
+    private final Map<String, Progress> clusters = new LinkedHashMap<>();
+    /** The start of the next round; null for at once. */
+    private @Nullable Moment roundAt;
+
+    private boolean isRoundRunning;
+
+    Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
+        this.context = context;
+        this.blankAfter = blankAfter;
+        this.probes = probes;
+        this.listener = listener;
+    }
+
+    /** Call for a monitored cluster that is new or has changed, and when one of its pauses has ended. */
+    void update(RegisteredCluster cluster) {
+        Progress progress = clusters.computeIfAbsent(cluster.alias(), unused -> new Progress(cluster));
+        if (!cluster.revision().equals(progress.cluster.revision())) {
+            progress.revisedAt = context.moment();
+            progress.probedAt = context.moment();
+            progress.restart();
+        }
+        progress.cluster = cluster;
+        progress.changedAt = context.moment();
+        progress.replicaFault = null;
+        if (cluster.isDemoting()) {
+            progress.set(Diagnosis.running(cluster));
+        }
+    }
+
+    void remove(String alias) {
+        clusters.remove(alias);
+    }
+
+    /** A new leader counts rounds again, and at once. */
+    void onLeadershipChanged() {
+        roundAt = null;
+        for (Progress progress : clusters.values()) {
+            if (!progress.diagnosis.verdict().equals(HEALTHY) || progress.isDifferent) {
+                progress.changedAt = context.moment();
+            }
+            progress.lostAt = null;
+            progress.restart();
+        }
+    }
+
+    Diagnosis diagnosis(String alias) {
+        return Objects.requireNonNull(clusters.get(alias)).diagnosis;
+    }
+
+    /** For how long this node has known the cluster's revision. */
+    Duration revisionAge(String alias) {
+        return context.moment().since(Objects.requireNonNull(clusters.get(alias)).revisedAt);
+    }
+
+    /** Starts a round if one is due. Returns the start of the next one; null while one runs, or no cluster is monitored. */
+    @Nullable
+    Moment advance() {
+        if (isRoundRunning || clusters.isEmpty()) {
+            return null;
+        }
+        if (roundAt != null && roundAt.isAfter(context.moment())) {
+            return roundAt;
+        }
+        Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
+        clusters.values().stream()
+                .filter(Progress::isDue)
+                .sorted(Comparator.comparing((Progress each) -> each.named.isEmpty())
+                        .thenComparing(Progress::turn))
+                .limit(MAX_COMPARED)
+                .forEach(progress -> {
+                    progress.comparedAt = context.moment();
+                    requested.put(progress.cluster.alias(), progress.cluster);
+                });
+        isRoundRunning = true;
+        context.call(new Call.AskPeers(new LinkedHashSet<>(requested.keySet())), round -> onReports(requested, round));
+        return null;
+    }
+
+    private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
+        isRoundRunning = false;
+        roundAt = context.moment().plus(INTERVAL); // in case of an exception
+        noteChanges(round.value());
+        requested.forEach((alias, cluster) -> {
+            Progress progress = clusters.get(alias);
+            // skip a cluster that has changed since the nodes were asked
+            if (progress != null
+                    && cluster.equals(progress.cluster)
+                    && context.state().clusters().get(alias).equals(Optional.of(cluster))) {
+                context.runFor(alias, () -> evaluate(progress, round));
+            }
+        });
+        roundAt = context.moment().plus(pauseAfter(round));
+    }
+
+    private Duration pauseAfter(Sample<?> round) {
+        if (!context.isLeader()) {
+            // a round that lasted because this node was frozen must not suspend the next ones
+            Duration backoff = round.received().since(round.sent()).multipliedBy(FOLLOWER_BACKOFF);
+            return Collections.max(List.of(FOLLOWER_INTERVAL, Collections.min(List.of(backoff, MAX_SETTLING))));
+        }
+        boolean isUrgent = clusters.values().stream()
+                .anyMatch(each -> each.hasProposal() || context.isWithin(URGENT_PERIOD, each.changedAt));
+        return isUrgent ? URGENT_INTERVAL : INTERVAL;
+    }
+
+    /** Records which clusters to probe and to compare, and how often. */
+    private void noteChanges(List<Report> reports) {
+        Map<Monitoring.Kind, Integer> logins = new EnumMap<>(Monitoring.Kind.class);
+        Set<String> different = new HashSet<>();
+        Set<String> changed = new HashSet<>();
+        Map<String, Set<HostPort>> named = new HashMap<>();
+        for (Report report : reports) {
+            report.kinds().forEach(kind -> logins.merge(kind, 1, Integer::sum));
+            different.addAll(report.differences());
+            changed.addAll(report.changed());
+            report.named().forEach((alias, server) -> {
+                named.computeIfAbsent(alias, unused -> new HashSet<>()).add(server);
+                probes.reportPromotion(alias, server, false);
+            });
+        }
+        changed.forEach(probes::expedite);
+        clusters.forEach((alias, progress) -> {
+            Monitoring.Kind kind = progress.cluster.monitoring().orElseThrow().kind();
+            boolean isDifferent = 2 * logins.getOrDefault(kind, 0) <= context.voters() || different.contains(alias);
+            if (isDifferent != progress.isDifferent) {
+                progress.comparedAt = context.moment().plus(WARNING_INTERVAL.negated()); // a condition may have ended
+            }
+            progress.isDifferent = isDifferent;
+            progress.named = named.getOrDefault(alias, Set.of());
+            if (changed.contains(alias) || !progress.named.isEmpty()) {
+                progress.changedAt = context.moment();
+            }
+        });
+    }
+
+    private void evaluate(Progress progress, Sample<List<Report>> round) {
+        RegisteredCluster cluster = progress.cluster;
+        List<Map<HostPort, ProbeResult>> reports = round.value().stream()
+                .map(report -> report.clusters().getOrDefault(cluster.alias(), Map.of()))
+                .filter(report -> !report.isEmpty())
+                .toList();
+        long revisionMillis = round.received().since(progress.revisedAt).toMillis();
+        if (revisionMillis < MAX_SETTLING.toMillis() && !hasBeenProbed(progress, reports, revisionMillis)) {
+            return;
+        }
+        Duration waited = context.moment().since(round.received());
+        long freshMillis = Math.min(ClusterView.FRESH.minus(waited).toMillis(), revisionMillis);
+        ClusterView view = ClusterView.merge(
+                        cluster.monitoring().orElseThrow().servers(), reports, freshMillis, context.voters())
+                .orElse(null);
+        boolean isMasterDead = false;
+        if (cluster.isDemoting()) {
+            isMasterDead = view != null
+                    && PromotionDetector.isDead(
+                            cluster.master().address(), PromotionDetector.knownFromLog(cluster), view);
+        } else if (view == null) {
+            progress.masterDead.observe(round, false);
+            // the report of a busy node can be late once
+            progress.set(
+                    progress.hadQuorum
+                            ? progress.diagnosis.withoutProposal()
+                            : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
+        } else {
+            isMasterDead = decide(progress, round.with(view)).condition() == Condition.DEAD_MASTER;
+        }
+        progress.hadQuorum = view != null;
+        listener.onRound(cluster.alias(), round, isMasterDead);
+    }
+
+    /** Whether the nodes have probed the master since its publication, and all other servers once. */
+    private static boolean hasBeenProbed(
+            Progress progress, List<Map<HostPort, ProbeResult>> reports, long revisionMillis) {
+        List<HostPort> servers = progress.cluster.monitoring().orElseThrow().servers();
+        HostPort master = progress.cluster.master().address();
+        progress.isComplete |=
+                servers.stream().allMatch(server -> reports.stream().anyMatch(report -> report.containsKey(server)));
+        return progress.isComplete
+                && (!servers.contains(master)
+                        || reports.stream()
+                                .flatMap(report -> Stream.ofNullable(report.get(master)))
+                                .anyMatch(each -> each.ageMillis() < revisionMillis));
+    }
+
+    /** Diagnoses a cluster and, on the leader, commits what follows from that. */
+    private Verdict decide(Progress progress, Sample<ClusterView> round) {
+        RegisteredCluster cluster = progress.cluster;
+        ClusterView view = round.value();
+        Map<HostPort, ServerStatus> before = PromotionDetector.knownFromLog(cluster);
+        Map<HostPort, ServerStatus> known =
+                PromotionDetector.nextKnown(cluster.master().address(), before, view);
+        Reparent reparent = cluster.reparentOrNull();
+        if (cluster.isReparenting() && reparent != null && before.containsKey(reparent.from())) {
+            // until the old master rejoins, another server may get its address
+            known.putIfAbsent(reparent.from(), Objects.requireNonNull(before.get(reparent.from())));
+        }
+        Verdict verdict = diagnose(progress, before, known, view);
+        progress.set(Diagnosis.of(cluster, verdict, view, context.now().millis()));
+        if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
+            act(progress, before, known, round);
+        }
+        return verdict;
+    }
+
+    /**
+     * @param before what the log says of the servers
+     * @param known what it should say now
+     */
+    private Verdict diagnose(
+            Progress progress,
+            Map<HostPort, ServerStatus> before,
+            Map<HostPort, ServerStatus> known,
+            ClusterView view) {
+        RegisteredCluster cluster = progress.cluster;
+        HostPort master = cluster.master().address();
+        Verdict lastFault = progress.replicaFault;
+        progress.replicaFault = null;
+        Optional<HostPort> returned = PromotionDetector.returned(context.state(), cluster, view);
+        if (returned.isPresent()) {
+            return new Verdict(returned.get(), Condition.NONE);
+        }
+        Verdict verdict = PromotionDetector.decide(master, known, progress.named, view);
+        if (context.state().isBlank(cluster)
+                && verdict.newMaster().isEmpty()
+                && isMasterBack(progress, verdict.condition(), before, view)) {
+            return new Verdict(master, verdict.condition());
+        }
+        boolean isProbed =
+                view.servers().values().stream().noneMatch(each -> each.state() == ProbeResult.State.NOT_PROBED);
+        if (isProbed) {
+            progress.probedAt = context.moment();
+        }
+        boolean isPremature = !isProbed
+                && verdict.newMaster().isEmpty()
+                && NEEDS_ALL_SERVERS.contains(verdict.condition())
+                && context.isWithin(MAX_SETTLING, progress.probedAt);
+        if (!isPremature && !verdict.equals(HEALTHY)) {
+            progress.replicaFault = verdict.condition() == Condition.REPLICA_PROBE_FAILED ? verdict : null;
+            return verdict;
+        }
+        for (HostPort server : errantServers(cluster)) {
+            Verdict errant = errantTransactions(server, master, view);
+            if (errant != null) {
+                return errant;
+            }
+        }
+        progress.replicaFault = Candidates.of(
+                        cluster, view.withAliases(), context.now().millis())
+                .faulty()
+                .map(replica -> new Verdict(null, replica.condition(), replica.message(), replica.server()))
+                // the probe of a replica in a stable cluster can be late
+                .orElse(isProbed ? null : lastFault);
+        return Objects.requireNonNullElse(progress.replicaFault, HEALTHY);
+    }
+
+    /** Monitored servers that the last reparent could not repoint, because they have errant transactions. */
+    private static List<HostPort> errantServers(RegisteredCluster cluster) {
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent == null || reparent.phase() != Reparent.Phase.DONE
+                ? List.of()
+                : reparent.errantServers().stream()
+                        .filter(cluster.monitoring().orElseThrow().servers()::contains)
+                        .toList();
+    }
+
+    /** The errant transactions of a former master; null if it has none, and has rejoined. */
+    private static @Nullable Verdict errantTransactions(HostPort server, HostPort master, ClusterView view) {
+        ServerStatus former = view.get(server).server();
+        ServerStatus current = view.get(master).server();
+        GtidSet errant = former.executed()
+                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
+                .subtract(current.executed())
+                .subtract(former.executed().of(current.id())); // received since the master's last probe
+        String detail = errant.isEmpty()
+                ? ""
+                : server + " has " + errant.size() + " transactions that " + master + " lacks: " + errant;
+        return view.rootOf(server).equals(master) && errant.isEmpty()
+                ? null
+                : new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server);
+    }
+
+    /**
+     * Whether a master whose keys are blank has returned, and no other server was promoted meanwhile.
+     *
+     * @param known the members when the master was lost
+     */
+    private boolean isMasterBack(
+            Progress progress, Condition condition, Map<HostPort, ServerStatus> known, ClusterView view) {
+        HostPort master = progress.cluster.master().address();
+        Moment lostAt = progress.lostAt;
+        boolean isReplaced = view.servers().keySet().stream()
+                .filter(server -> !server.equals(master) && view.get(server).writable())
+                // a new leader does not know when the master was lost; then each member that has left it counts
+                .anyMatch(server -> lostAt == null
+                        ? known.containsKey(server) && !view.rootOf(server).equals(master)
+                        : view.get(server).history().changedMillis()
+                                <= context.moment().since(lostAt).toMillis());
+        return (!isReplaced || progress.named.contains(master))
+                && switch (condition) {
+                    case NONE, NO_REPLICA, REPLICA_PROBE_FAILED, WRITABLE_REPLICA, SPLIT_BRAIN -> true;
+                    case UNREACHABLE_MASTER, MASTER_PROBE_FAILED -> view.hasRunningReplica(master);
+                    default -> false;
+                };
+    }
+
+    /** Commits at most one change, the first that applies: publish, blank the master's keys, record the members. */
+    private void act(
+            Progress progress,
+            Map<HostPort, ServerStatus> before,
+            Map<HostPort, ServerStatus> known,
+            Sample<ClusterView> round) {
+        ClusterView view = round.value();
+        HostPort master = progress.cluster.master().address();
+        boolean isBlank = context.state().isBlank(progress.cluster);
+        boolean isDead = PromotionDetector.isDead(master, known, view);
+        progress.isRemembered &= isDead;
+        HostPort proposal = progress.diagnosis.verdict().masterOrNull();
+        if (proposal != null) {
+            if (!progress.proposedAt.plus(AGREEMENT_PERIOD).isAfter(round.sent())
+                    && view.isNewerThan(
+                            round.received().since(progress.proposedAt).toMillis(), proposal)) {
+                publish(progress, proposal);
+            }
+            return;
+        }
+        if (!isBlank && !blankAfter.isZero()) {
+            boolean wasDead = progress.masterDead.holds();
+            // if no server responds, the network of the nodes may have failed
+            progress.masterDead.observe(
+                    round,
+                    PromotionDetector.isDead(master, before, view)
+                            && view.servers().values().stream().anyMatch(ProbeResult::isReachable));
+            progress.lostAt = !wasDead && progress.masterDead.holds() ? round.received() : progress.lostAt;
+        }
+        if (!isBlank && progress.masterDead.heldFor(blankAfter)) {
+            blank(progress);
+        } else if (isDead && !progress.isRemembered) {
+            remember(progress, PromotionDetector.remembered(known, view), true);
+        } else if (!(isBlank && view.get(master).writable()) && PromotionDetector.mustRemember(known, before)) {
+            remember(progress, known, false);
+        }
+    }
+
+    private void publish(Progress progress, HostPort master) {
+        RegisteredCluster cluster = progress.cluster;
+        String alias = cluster.alias();
+        HostPort old = cluster.master().address();
+        String reason = PromotionDetector.replaced(context.state(), alias).contains(master)
+                ? "the address leads to the master again"
+                : "observed by the nodes";
+        Command.SetMaster set = new Command.SetMaster(
+                alias,
+                cluster.prefix(),
+                new Master(master, "", ""),
+                null,
+                false,
+                reason,
+                context.now().millis(),
+                0);
+        commit(
+                progress,
+                new Command.SetDetectedMaster(set, cluster.revision().value()),
+                () -> context.log(
+                        Level.INFO,
+                        master.equals(old)
+                                ? "Master of " + alias + " republished: " + master + " is reachable again"
+                                : "Promotion in " + alias + " detected: " + master + " replaces " + old));
+    }
+
+    private void blank(Progress progress) {
+        RegisteredCluster cluster = progress.cluster;
+        commit(
+                progress,
+                new Command.BlankMaster(
+                        cluster.alias(),
+                        cluster.revision().value(),
+                        context.now().millis()),
+                () -> context.log(Level.WARN, "Keys of " + cluster.alias() + " blanked: its master is dead"));
+    }
+
+    /**
+     * @param isFinal whether the master has died, so that the positions no longer change
+     */
+    private void remember(Progress progress, Map<HostPort, ServerStatus> known, boolean isFinal) {
+        RegisteredCluster cluster = progress.cluster;
+        List<KnownServer> servers = new ArrayList<>();
+        known.forEach((server, status) -> servers.add(new KnownServer(
+                server,
+                status.run(),
+                status.starts(),
+                status.timeline(),
+                status.position().toString())));
+        commit(
+                progress,
+                new Command.SetKnown(cluster.alias(), cluster.revision().value(), servers),
+                () -> progress.isRemembered =
+                        isFinal && progress.cluster.revision().equals(cluster.revision()));
+    }
+
+    /** The cluster is not compared until the commit has ended, because without a quorum commits would pile up. */
+    private void commit(Progress progress, Command command, Runnable onSuccess) {
+        progress.isCommitting = true;
+        context.call(new Call.Commit(command), isApplied -> {
+            progress.isCommitting = false;
+            if (isApplied.value()) {
+                onSuccess.run();
+            }
+        });
+    }
+}

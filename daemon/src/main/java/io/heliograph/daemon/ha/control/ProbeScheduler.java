@@ -1,0 +1,532 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.ServerHistory;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.PromotionDetector;
+import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Probes the servers of all monitored clusters, and keeps the last result of each: the published master every second, replicas less often,
+ * and all servers of a cluster that has just changed five times a second. With thousands of clusters the intervals grow, and the first
+ * node that notices a change tells the others.
+ */
+final class ProbeScheduler implements ClusterController.Probes {
+
+    /** Between two calls of {@link #tick}. */
+    static final Duration TICK = Duration.ofMillis(100);
+
+    private static final Duration MASTER_INTERVAL = Duration.ofSeconds(1);
+    /** Ticks between two probes of a master. */
+    private static final int TURNS = (int) MASTER_INTERVAL.dividedBy(TICK);
+
+    private static final Duration URGENT_INTERVAL = Duration.ofMillis(200);
+    /** After a change, the probe interval is the time since the change divided by this. */
+    private static final int URGENCY = 40;
+
+    private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
+    /** Each monitored cluster adds this much to the probe interval of stable masters. */
+    private static final Duration INTERVAL_PER_CLUSTER = Duration.ofMillis(10);
+
+    private static final Duration MAX_MASTER_INTERVAL = Duration.ofSeconds(3);
+    /** Must stay below {@link ClusterView#FRESH}. */
+    private static final Duration MAX_REPLICA_INTERVAL = Duration.ofSeconds(8);
+    /** More probes would overload this node, until healthy servers time out and appear dead. */
+    private static final int MAX_IN_FLIGHT = 200;
+    /** A probe that takes this many times the average latency no longer counts as in flight, so that dead servers do not starve others. */
+    private static final int SLOW_PROBE_FACTOR = 4;
+
+    private static final int LATENCY_SAMPLES = 16;
+    /** Connections are renewed, because an open one keeps working when the server refuses new ones. */
+    private static final Duration CONNECTION_AGE = Duration.ofMinutes(1);
+
+    private static final Duration URGENT_CONNECTION_AGE = Duration.ofSeconds(2);
+    /** Time for each new connection while many clusters change at once. */
+    private static final Duration LOGIN_COST = Duration.ofMillis(20);
+    /** The same for each probe that is not urgent. */
+    private static final Duration PROBE_COST = Duration.ofMillis(1);
+
+    interface Listener {
+        /** Called for each cluster of the server, after {@link #report} includes the result. */
+        void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result);
+    }
+
+    /**
+     * The result of one probe.
+     *
+     * @param at the start of a successful probe, or the end of a failed one
+     * @param since since when the server has responded like this
+     */
+    private record Result(Outcome<ServerStatus> outcome, Moment at, Moment since) {}
+
+    /** A server, which can belong to several clusters. */
+    private static final class Target {
+        private final HostPort address;
+        private final Set<Cluster> clusters = new LinkedHashSet<>();
+        private @Nullable Result last;
+        /** Last identity seen at this address; kept when a probe fails. */
+        private ServerStatus identity = ServerStatus.UNKNOWN;
+        /** Null before the first probe, and after the server has closed the connection. */
+        private @Nullable Moment probedAt;
+
+        Target(HostPort address) {
+            this.address = address;
+        }
+
+        boolean isUnreachable() {
+            return last != null && last.outcome().state() == Outcome.State.UNREACHABLE;
+        }
+    }
+
+    /**
+     * Whether a cluster is as published, as far as this node sees.
+     *
+     * @param isUrgent whether it may need another master; false for a problem that can last for months, such as a replica that is off
+     */
+    private record Difference(boolean isDifferent, boolean isUrgent, Moment comparedAt) {}
+
+    /**
+     * @param delay time since the last probe, divided by the wanted interval; the highest value is probed first
+     */
+    private record DueProbe(Cluster cluster, Target target, Duration maxConnectionAge, double delay) {}
+
+    /**
+     * A promotion that a failover tool has reported.
+     *
+     * @param isOwn whether the tool has called this node, which tells the others
+     */
+    private record Hook(Moment at, HostPort master, boolean isOwn) {}
+
+    /** What this node knows of a cluster. */
+    private final class Cluster {
+        private final ServerHistory.Tracker histories = new ServerHistory.Tracker();
+        private RegisteredCluster registered;
+        /** The allowlist: no other server is probed. */
+        private List<Target> servers = List.of();
+
+        private Map<HostPort, ServerStatus> known = Map.of();
+        /** When this node first saw its revision. */
+        private Moment publishedAt = context.moment();
+        /** When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve each other. */
+        private Moment changedAt = publishedAt.plus(STABLE_AFTER.negated());
+        /** The same, or later if other nodes or failover tools have reported a change. */
+        private Moment expeditedAt = changedAt;
+
+        private @Nullable Hook hook;
+        private @Nullable Difference difference;
+        /** Whether it must not wait for its turn. */
+        private boolean isOverdue;
+
+        Cluster(RegisteredCluster registered) {
+            this.registered = registered;
+        }
+
+        /** Whether something has changed, and no master was published since. */
+        boolean isUnpublished() {
+            return expeditedAt.isAfter(publishedAt);
+        }
+
+        /** Otherwise, decisions need fresh probes of all servers. */
+        boolean isStable() {
+            return !context.isWithin(STABLE_AFTER, expeditedAt) && difference != null && !difference.isUrgent();
+        }
+
+        @Nullable
+        Hook validHook() {
+            return hook != null && context.isWithin(Controller.HOOK_VALIDITY, hook.at()) ? hook : null;
+        }
+    }
+
+    private final Context context;
+    private final Controller.Settings settings;
+    private final Listener listener;
+    private final long replicaIntervalNanos;
+    private final Map<String, Cluster> clusters = new LinkedHashMap<>();
+    private final Map<HostPort, Target> targets = new HashMap<>();
+    /** When each running probe was started. */
+    private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
+
+    private int ticks;
+    /** Stable clusters take turns; each is next once in this many ticks. */
+    private int turns = TURNS;
+
+    private long averageLatencyNanos = MASTER_INTERVAL.toNanos();
+    /** Servers of clusters that have changed lately, in this tick and in the last one. */
+    private int urgent;
+
+    private int urgentBefore;
+
+    ProbeScheduler(Context context, Controller.Settings settings, Listener listener) {
+        this.context = context;
+        this.settings = settings;
+        this.listener = listener;
+        this.replicaIntervalNanos = Math.min(settings.replicaInterval().toNanos(), MAX_REPLICA_INTERVAL.toNanos());
+    }
+
+    /** Call for a monitored cluster that is new or has changed. */
+    void update(RegisteredCluster next) {
+        Monitoring monitoring = next.monitoring().orElseThrow();
+        if (!settings.kinds().contains(monitoring.kind())) {
+            remove(next.alias());
+            return;
+        }
+        Cluster cluster = clusters.computeIfAbsent(next.alias(), unused -> new Cluster(next));
+        if (!next.revision().equals(cluster.registered.revision())) {
+            cluster.publishedAt = context.moment();
+        }
+        cluster.registered = next;
+        cluster.difference = null;
+        cluster.histories.retain(monitoring.servers());
+        setServers(cluster, monitoring.servers());
+        cluster.known = PromotionDetector.knownFromLog(next);
+    }
+
+    void remove(String alias) {
+        Cluster cluster = clusters.remove(alias);
+        if (cluster != null) {
+            setServers(cluster, List.of());
+        }
+    }
+
+    private void setServers(Cluster cluster, List<HostPort> addresses) {
+        for (Target target : cluster.servers) {
+            if (!addresses.contains(target.address) && target.clusters.remove(cluster) && target.clusters.isEmpty()) {
+                targets.remove(target.address);
+                context.emit(new Effect.Disconnect(target.address));
+            }
+        }
+        cluster.servers = addresses.stream()
+                .map(address -> targets.computeIfAbsent(address, Target::new))
+                .toList();
+        cluster.servers.forEach(target -> target.clusters.add(cluster));
+    }
+
+    /** The server is probed in the next tick, because a closed connection is an early sign of a crash. */
+    void onConnectionLost(HostPort server) {
+        Target target = targets.get(server);
+        if (target != null) {
+            target.probedAt = null;
+            target.clusters.forEach(cluster -> cluster.isOverdue = true);
+        }
+    }
+
+    /** Starts the probes that are due. */
+    void tick() {
+        int free = MAX_IN_FLIGHT - awaitedProbes();
+        if (free <= 0) {
+            return;
+        }
+        urgentBefore = urgent;
+        urgent = 0;
+        ticks++;
+        long stable = Math.min(clusters.size() * INTERVAL_PER_CLUSTER.toMillis(), MAX_MASTER_INTERVAL.toMillis());
+        turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
+        List<DueProbe> due = new ArrayList<>();
+        clusters.forEach((alias, cluster) -> {
+            if (cluster.isOverdue || Math.floorMod(alias.hashCode() - ticks, turns) == 0 || !cluster.isStable()) {
+                cluster.isOverdue = false;
+                cluster.servers.forEach(target -> addIfDue(cluster, target, due));
+            }
+        });
+        if (due.size() > free) {
+            due.sort(Comparator.comparingDouble(probe -> -probe.delay()));
+            due.subList(free, due.size()).forEach(probe -> probe.cluster().isOverdue = true);
+        }
+        due.stream().limit(free).forEach(this::start);
+    }
+
+    /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
+    Duration masterInterval(String alias) {
+        Cluster cluster = clusters.get(alias);
+        return cluster == null || cluster.isStable() ? TICK.multipliedBy(turns) : MASTER_INTERVAL;
+    }
+
+    /** Number of probes in flight that are expected to complete soon. */
+    private int awaitedProbes() {
+        Duration limit = Duration.ofNanos(Math.max(TICK.toNanos(), SLOW_PROBE_FACTOR * averageLatencyNanos));
+        return (int) inFlight.entrySet().stream()
+                .filter(each -> !each.getKey().isUnreachable() && context.isWithin(limit, each.getValue()))
+                .count();
+    }
+
+    private void addIfDue(Cluster cluster, Target target, List<DueProbe> due) {
+        boolean isMaster = target.address.equals(cluster.registered.master().address());
+        // replicas of thousands of masters less often, too
+        long normal = isMaster
+                ? MASTER_INTERVAL.toNanos()
+                : cluster.isStable()
+                        ? Math.min(MAX_REPLICA_INTERVAL.toNanos(), replicaIntervalNanos * turns / TURNS)
+                        : replicaIntervalNanos;
+        long urgency = context.moment().since(cluster.expeditedAt).toNanos() / URGENCY;
+        long pause = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
+                ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
+                : normal;
+        boolean isUrgent = pause < normal;
+        urgent += isUrgent ? 1 : 0;
+        if (isUrgent && cluster.validHook() == null && (!cluster.isUnpublished() || target.isUnreachable())) {
+            // thousands of clusters can wait for their new masters, and these probes cannot reveal one
+            long longest = target.isUnreachable() ? MAX_MASTER_INTERVAL.toNanos() : normal;
+            pause = Math.max(pause, Math.min(longest, urgentBefore * PROBE_COST.toNanos()));
+        }
+        Moment before = target.probedAt;
+        long since = before == null ? pause : context.moment().since(before).toNanos();
+        if (since < pause || inFlight.containsKey(target)) {
+            cluster.isOverdue |= before == null;
+            return;
+        }
+        long wanted = cluster.isUnpublished() ? Math.min(normal, urgency + 1) : normal;
+        // new ones in any order: those of one data centre may all hang
+        double delay = before == null
+                ? Double.MAX_VALUE / (1 + Math.floorMod(target.address.hashCode(), MAX_IN_FLIGHT))
+                : (double) since / wanted;
+        // thousands of logins would only delay the probes
+        long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), urgentBefore * LOGIN_COST.toNanos());
+        long stable = isMaster ? CONNECTION_AGE.toNanos() : CONNECTION_AGE.toNanos() * turns / TURNS;
+        due.add(new DueProbe(cluster, target, Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable), delay));
+    }
+
+    private void start(DueProbe probe) {
+        Target target = probe.target();
+        // a server of two clusters can be due twice
+        if (inFlight.putIfAbsent(target, context.moment()) == null) {
+            target.probedAt = context.moment();
+            Monitoring.Kind kind =
+                    probe.cluster().registered.monitoring().orElseThrow().kind();
+            context.call(
+                    new Call.Probe(kind, target.address, probe.maxConnectionAge()), sample -> onResult(target, sample));
+        }
+    }
+
+    private void onResult(Target target, Sample<Outcome<ServerStatus>> sample) {
+        inFlight.remove(target);
+        Outcome<ServerStatus> outcome = sample.value();
+        ServerStatus status = outcome.value();
+        if (status != null) {
+            target.identity = status;
+            averageLatencyNanos +=
+                    (sample.received().since(sample.sent()).toNanos() - averageLatencyNanos) / LATENCY_SAMPLES;
+        }
+        Moment at = status == null ? sample.received() : sample.sent();
+        Result before = target.last;
+        boolean isChanged = before == null ? !isAsPublished(target, status) : !isAlike(outcome, before.outcome());
+        Result result = new Result(outcome, at, before == null || isChanged ? at : before.since());
+        target.last = result;
+        for (Cluster cluster : List.copyOf(target.clusters)) {
+            if (isChanged) {
+                cluster.changedAt = context.moment();
+                cluster.expeditedAt = context.moment();
+            }
+            String alias = cluster.registered.alias();
+            context.runFor(alias, () -> {
+                cluster.histories.add(target.address, probeResult(cluster, target, result), cluster.known, at.nanos());
+                listener.onProbe(alias, target.address, sample);
+            });
+        }
+    }
+
+    private static boolean isAsPublished(Target target, @Nullable ServerStatus status) {
+        boolean isMaster = target.clusters.stream()
+                .anyMatch(cluster -> cluster.registered.master().address().equals(target.address));
+        return status != null && status.isWritable() == isMaster;
+    }
+
+    private static boolean isAlike(Outcome<ServerStatus> one, Outcome<ServerStatus> other) {
+        ServerStatus status = one.value();
+        return one.state() == other.state()
+                && (status == null || status.hasRoleOf(other.result().orElseThrow()));
+    }
+
+    private ProbeResult probeResult(Cluster cluster, Target target, Result result) {
+        ServerStatus status = result.outcome().value();
+        ProbeResult probe = status == null
+                ? ProbeResult.failed(result.outcome())
+                : names(cluster.registered, Map.of()).observe(target.address, status);
+        Moment now = context.moment();
+        return probe.withAge(
+                now.since(result.at()).toMillis(), now.since(result.since()).toMillis());
+    }
+
+    @Override
+    public Map<HostPort, ProbeResult> report(String alias) {
+        Map<HostPort, ProbeResult> report = new LinkedHashMap<>();
+        Cluster cluster = clusters.get(alias);
+        if (cluster == null) {
+            return report;
+        }
+        for (Target target : cluster.servers) {
+            if (target.last != null) {
+                ServerHistory history =
+                        cluster.histories.of(target.address, context.moment().nanos());
+                report.put(
+                        target.address,
+                        probeResult(cluster, target, target.last).with(history));
+            }
+        }
+        return report;
+    }
+
+    /** The names of a cluster's servers, preferring the given statuses to those of the last probes. Valid during this step. */
+    @Override
+    public ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
+        return new ServerNames(
+                cluster,
+                address -> statuses.getOrDefault(address, identityAt(address)),
+                this::isUnreachable,
+                settings.isSameHost());
+    }
+
+    /** As {@link #names}, but a copy that any thread may use at any time. */
+    ServerNames copyOfNames(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
+        Map<HostPort, ServerStatus> identities = new HashMap<>(statuses);
+        Stream.concat(
+                        cluster.monitoring().orElseThrow().servers().stream(),
+                        statuses.values().stream()
+                                .flatMap(status -> status.sources().stream())
+                                .map(ServerNames::addressOf))
+                .forEach(address -> identities.putIfAbsent(address, identityAt(address)));
+        Set<HostPort> unreachable =
+                identities.keySet().stream().filter(this::isUnreachable).collect(Collectors.toSet());
+        return new ServerNames(
+                cluster,
+                address -> identities.getOrDefault(address, ServerStatus.UNKNOWN),
+                unreachable::contains,
+                settings.isSameHost());
+    }
+
+    private ServerStatus identityAt(HostPort address) {
+        Target target = targets.get(address);
+        return target == null ? ServerStatus.UNKNOWN : target.identity;
+    }
+
+    private boolean isUnreachable(HostPort address) {
+        Target target = targets.get(address);
+        return target != null && target.isUnreachable();
+    }
+
+    /** The monitored server that an address refers to; the address itself if there is none. */
+    HostPort canonical(String alias, HostPort address) {
+        Cluster cluster = clusters.get(alias);
+        return cluster == null ? address : names(cluster.registered, Map.of()).canonical(address);
+    }
+
+    /** Probes the servers of this cluster more often for a while, because something has changed. */
+    void expedite(String alias) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster != null) {
+            cluster.expeditedAt = context.moment();
+        }
+    }
+
+    /**
+     * As {@link #expedite}, because a hook has reported a promotion. The report expires after {@link Controller#HOOK_VALIDITY}.
+     *
+     * @param isOwn whether the hook has called this node
+     * @return false if this node does not probe the cluster
+     */
+    boolean reportPromotion(String alias, HostPort master, boolean isOwn) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster == null) {
+            return false;
+        }
+        expedite(alias);
+        Hook known = cluster.validHook();
+        if (known == null || isOwn || !known.isOwn()) {
+            cluster.hook = new Hook(context.moment(), master, isOwn);
+        }
+        return true;
+    }
+
+    /** This node's report, with the probe results of the requested clusters. */
+    Report report(Set<String> requested, Map<String, MasterEvidence> deadMasters) {
+        Set<String> differences = new HashSet<>();
+        Set<String> changed = new HashSet<>();
+        Map<String, HostPort> named = new HashMap<>();
+        Map<String, Map<HostPort, ProbeResult>> results = new HashMap<>();
+        clusters.forEach((alias, cluster) -> {
+            if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.changedAt)) {
+                changed.add(alias);
+            }
+            if (isDifferent(alias, cluster)) {
+                differences.add(alias);
+            }
+            Hook hook = cluster.validHook();
+            if (hook != null && hook.isOwn()) {
+                context.runFor(alias, () -> named.put(alias, canonical(alias, hook.master())));
+            }
+            if (requested.contains(alias)) {
+                context.runFor(alias, () -> results.put(alias, report(alias)));
+            }
+        });
+        return new Report(
+                settings.kinds(), differences, changed, named, results, deadMasters, settings.hasPreFailoverHook());
+    }
+
+    private boolean isDifferent(String alias, Cluster cluster) {
+        if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.expeditedAt)) {
+            return true; // better compared once too often
+        }
+        Duration interval =
+                Duration.ofNanos(Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS));
+        Difference last = cluster.difference;
+        if (last == null
+                || !last.comparedAt().isAfter(cluster.changedAt)
+                || !context.isWithin(interval, last.comparedAt())) {
+            // stays if the comparison throws
+            cluster.difference = new Difference(true, true, context.moment());
+            context.runFor(alias, () -> cluster.difference = compare(cluster));
+        }
+        return Objects.requireNonNull(cluster.difference).isDifferent();
+    }
+
+    private Difference compare(Cluster tracked) {
+        RegisteredCluster cluster = tracked.registered;
+        Map<HostPort, ProbeResult> report = report(cluster.alias());
+        boolean isBlank = context.state().isBlank(cluster);
+        if (isBlank || report.isEmpty()) {
+            return new Difference(isBlank, isBlank, context.moment());
+        }
+        long freshMillis = Duration.ofNanos(3 * replicaIntervalNanos).toMillis();
+        ClusterView view = ClusterView.merge(
+                        cluster.monitoring().orElseThrow().servers(), List.of(report), freshMillis, 1)
+                .orElseThrow();
+        HostPort master = cluster.master().address();
+        Verdict verdict = PromotionDetector.decide(master, tracked.known, Set.of(), view);
+        boolean isUrgent = verdict.newMaster().isPresent()
+                || verdict.condition().severity() == Condition.Severity.CRITICAL
+                || PromotionDetector.returned(context.state(), cluster, view).isPresent();
+        boolean isDifferent = isUrgent
+                || verdict.condition() != Condition.NONE
+                || Candidates.of(cluster, view.withAliases(), context.now().millis())
+                        .faulty()
+                        .isPresent()
+                || PromotionDetector.mustRemember(
+                        PromotionDetector.nextKnown(master, tracked.known, view), tracked.known);
+        return new Difference(isDifferent, isUrgent, context.moment());
+    }
+}

@@ -1,0 +1,44 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * A question to the controller.
+ *
+ * @param <R> the reply
+ */
+public sealed interface Query<R> {
+
+    /** This node's part of {@link Call.AskPeers}. */
+    record OwnReport(Set<String> aliases) implements Query<Report> {}
+
+    /** A hook has reported that another tool promoted this server. */
+    record Promotion(String alias, HostPort master) implements Query<Boolean> {}
+
+    /**
+     * Makes the old master of a failover read-only, if this node reaches it. Returns what is pending; empty if nothing is. The environment
+     * adds the stores that still name that master.
+     */
+    record Fence(String alias, long reparentId) implements Query<String> {}
+
+    /** This node's last probe result for each server of a cluster; empty if it does not probe the cluster. */
+    record Probes(String alias) implements Query<Map<HostPort, ProbeResult>> {}
+
+    /** The monitored server that an address refers to; the address itself if there is none. */
+    record Canonical(String alias, HostPort address) implements Query<HostPort> {}
+
+    /** The names of a cluster's servers, preferring statuses that the caller has just read. Any thread may use the reply. */
+    record Names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) implements Query<ServerNames> {}
+
+    /** The readiness of a cluster, assessed now. */
+    record Assess(String alias) implements Query<Optional<Readiness>> {}
+}

@@ -1,0 +1,110 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.time.Instant;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A reason why a switchover or failover cannot run.
+ *
+ * @param server the server that it is about; null for the cluster
+ * @param message the cause, one line for the operator
+ * @param command a complete command that resolves it; empty if the operator must repair a server, or wait
+ */
+public record Blocker(Kind kind, @Nullable HostPort server, String message, String command) {
+
+    private static final String RUN = "; run ";
+
+    public Blocker(Kind kind, String message) {
+        this(kind, null, message, "");
+    }
+
+    /** The message, followed by the command. */
+    public String text() {
+        return command.isEmpty() ? message : message + RUN + command;
+    }
+
+    /** Reads the {@link #text} of a blocker from a timeline. */
+    public static Blocker parse(String text) {
+        int at = text.lastIndexOf(RUN + "heliograph ");
+        return at < 0
+                ? new Blocker(Kind.WAITING, text)
+                : new Blocker(Kind.WAITING, null, text.substring(0, at), text.substring(at + RUN.length()));
+    }
+
+    /** Describes the end of a pause, maintenance or cooldown, given in milliseconds since 1970: "until 2026-01-01T06:43:00Z". */
+    public static String until(long millis) {
+        return millis >= ReplicatedState.INDEFINITELY
+                ? "since the group was restored"
+                : "until " + Instant.ofEpochSecond(millis / 1000);
+    }
+
+    /** The names are part of the API: {@code blockers[].name} in a response, and {@code ignore} in a request. */
+    public enum Kind {
+        // the cluster
+        UNMONITORED(false),
+        UNSUPPORTED_DATABASE(false),
+        MISSING_LOGIN(false),
+        SWITCHOVER_RUNNING(false),
+        NO_CANDIDATE(false),
+        INVALID_CANDIDATE(false),
+        POSSIBLE_DATA_LOSS(true),
+        PAUSED(false),
+        COOLDOWN(false),
+        SUSPENDED(false),
+        HOOK_VETO(false),
+        ASYNCHRONOUS(false),
+        SPLIT_BRAIN(false),
+        /** A running switchover or failover waits for a server. */
+        WAITING(false),
+
+        // the master
+        MASTER_REACHABLE(false),
+        MASTER_UNREACHABLE(false),
+        MASTER_READ_ONLY(false),
+        WRITES_BLOCKED(false),
+        BINLOG_FILTER(false),
+        PRIVILEGED_CLIENT(true),
+
+        // the candidate
+        NO_PROMOTE(false),
+        OTHER_DATA_CENTRE(false),
+        MAINTENANCE(true),
+        DUPLICATE_SERVER_ID(false),
+        UNRELATED_DATA(false),
+        WRONG_SOURCE(false),
+        REPLICATION_STOPPED(false),
+        REPLICA_LAGGING(false),
+        ERRANT_TRANSACTIONS(false),
+        SUSPECTED_ERRANT_TRANSACTIONS(true),
+        EVENT_SCHEDULER_OFF(false),
+        REPLICATION_TEST_FAILED(false),
+
+        // any server
+        PROBE_FAILED(false),
+        RESTARTED(false),
+        IDENTITY_CHANGED(false),
+        REPLICATION_SETTINGS(false),
+        MISSING_PLUGIN(false),
+        MISSING_PRIVILEGES(false),
+        OLDER_VERSION(true);
+
+        private final boolean isIgnorable;
+
+        Kind(boolean isIgnorable) {
+            this.isIgnorable = isIgnorable;
+        }
+
+        /** Whether the operator may override it, with {@code switchover --ignore} or {@code failover --force}. */
+        public boolean isIgnorable() {
+            return isIgnorable;
+        }
+
+        /** The name in kebab case, such as {@code older-version}. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.net.HostPort;
+import java.util.List;
+
+/**
+ * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it as JSON; times are ages in milliseconds.
+ *
+ * @param positions the master's GTID positions, oldest first; empty if the node has never probed it
+ * @param aliveMillis its last sign of life, an error included; {@link ServerHistory#NEVER} for none
+ * @param silentMillis when the first probe after that sign of life was sent
+ * @param downBefore replicas that were already unreachable while the master still responded
+ * @param hookVeto why this node's pre-failover hook blocks the failover; empty if it does not
+ */
+public record MasterEvidence(
+        List<Position> positions, long aliveMillis, long silentMillis, List<HostPort> downBefore, String hookVeto) {
+
+    /**
+     * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
+     */
+    public record Position(long ageMillis, GtidSet gtids) {}
+
+    public MasterEvidence withHookVeto(String veto) {
+        return new MasterEvidence(positions, aliveMillis, silentMillis, downBefore, veto);
+    }
+
+    /** Adds the time that has passed since the node computed the ages. */
+    public MasterEvidence olderBy(long millis) {
+        return new MasterEvidence(
+                positions.stream()
+                        .map(each -> new Position(each.ageMillis + millis, each.gtids))
+                        .toList(),
+                aliveMillis + millis,
+                silentMillis + millis,
+                downBefore,
+                hookVeto);
+    }
+}

@@ -1,0 +1,29 @@
+package io.heliograph.daemon.ha.model;
+
+import java.time.Duration;
+
+/** A reading of one node's monotonic clock. It is never stored, and never sent to another node: nodes exchange ages. */
+public record Moment(long nanos) implements Comparable<Moment> {
+
+    public Moment plus(Duration duration) {
+        return new Moment(nanos + duration.toNanos());
+    }
+
+    public Moment minusMillis(long millis) {
+        return plus(Duration.ofMillis(-millis));
+    }
+
+    /** Negative if {@code earlier} is later. */
+    public Duration since(Moment earlier) {
+        return Duration.ofNanos(nanos - earlier.nanos);
+    }
+
+    public boolean isAfter(Moment other) {
+        return compareTo(other) > 0;
+    }
+
+    @Override
+    public int compareTo(Moment other) {
+        return Long.signum(nanos - other.nanos);
+    }
+}

@@ -1,0 +1,156 @@
+package io.heliograph.daemon.ha.model;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.net.HostPort;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest probe of one database server, by one node or merged from all nodes.
+ *
+ * @param writable whether it accepts writes
+ * @param source the server that it replicates from, by its name in this cluster; null for none, {@link #UNKNOWN} if not reported
+ * @param receiving whether replication from its source is running, not only configured
+ * @param ageMillis time since the probe
+ * @param sinceMillis time since its state or role last changed; for display
+ * @param note the replication lag, or the probe's or replication's error; for display
+ * @param server the status that it reported; {@link ServerStatus#UNKNOWN} unless it is reachable
+ * @param history the times of its earlier role changes
+ * @param errant its errant transactions; empty unless set by {@link Candidates#withErrantTransactions}
+ */
+public record ProbeResult(
+        State state,
+        boolean writable,
+        @Nullable HostPort source,
+        boolean receiving,
+        long ageMillis,
+        long sinceMillis,
+        String note,
+        @JsonProperty("facts") ServerStatus server,
+        ServerHistory history,
+        @JsonIgnore GtidSet errant) {
+
+    /** Outcome of the probe. */
+    public enum State {
+        /** The probe succeeded. */
+        REACHABLE,
+        /** The server did not respond to this node or, in a merged result, to a majority of the nodes. */
+        UNREACHABLE,
+        /** The server responded with an error, such as "too many connections". */
+        FAILED,
+        /** Too few nodes have probed the server recently. */
+        NOT_PROBED
+    }
+
+    /** Source of a PostgreSQL standby whose WAL receiver is disconnected, and so reports no source. */
+    public static final HostPort UNKNOWN = new HostPort("unknown", 1);
+
+    private static final int MAX_NOTE = 200;
+
+    /** Nodes do not send {@link #errant} to each other. */
+    public ProbeResult {
+        errant = Objects.requireNonNullElse(errant, GtidSet.NONE);
+    }
+
+    /** A successful probe, with an age of 0 and no server status. */
+    public static ProbeResult reachable(boolean writable, @Nullable HostPort source, boolean receiving) {
+        return new ProbeResult(
+                State.REACHABLE,
+                writable,
+                source,
+                receiving,
+                0,
+                0,
+                "",
+                ServerStatus.UNKNOWN,
+                ServerHistory.NONE,
+                GtidSet.NONE);
+    }
+
+    public static ProbeResult without(State state, String note) {
+        return new ProbeResult(
+                state, false, null, false, 0, 0, note, ServerStatus.UNKNOWN, ServerHistory.NONE, GtidSet.NONE);
+    }
+
+    /** The result of a probe that did not succeed. */
+    public static ProbeResult failed(Outcome<?> outcome) {
+        State state =
+                switch (outcome.state()) {
+                    case UNREACHABLE -> State.UNREACHABLE;
+                    case NOT_SENT -> State.NOT_PROBED;
+                    case OK, ERROR -> State.FAILED;
+                };
+        String note = outcome.message();
+        return without(state, note.substring(0, Math.min(note.length(), MAX_NOTE)));
+    }
+
+    /** The result for a second address of a server. Its {@link #source} is the canonical address. */
+    public static ProbeResult alias(HostPort same, boolean writable) {
+        return new ProbeResult(
+                State.NOT_PROBED,
+                writable,
+                same,
+                false,
+                0,
+                0,
+                "is the same server as " + same,
+                ServerStatus.UNKNOWN,
+                ServerHistory.NONE,
+                GtidSet.NONE);
+    }
+
+    /** Whether this is a result of {@link #alias}. */
+    public boolean isAlias() {
+        return state == State.NOT_PROBED && source != null;
+    }
+
+    public boolean isReachable() {
+        return state == State.REACHABLE;
+    }
+
+    /** This node's account on the server, as MySQL and MariaDB report it; empty for PostgreSQL. */
+    public String account() {
+        return server.settings().getOrDefault("account", "");
+    }
+
+    /** Whether its receiver (I/O) thread is connected to the source, even if its applier (SQL) thread has stopped. */
+    public boolean isConnected() {
+        return receiving
+                || (!server.received().isEmpty() && server.sources().stream().anyMatch(ServerStatus.Source::isStarted));
+    }
+
+    public ProbeResult withAge(long millis) {
+        return withAge(millis, sinceMillis);
+    }
+
+    public ProbeResult withAge(long millis, long since) {
+        return new ProbeResult(state, writable, source, receiving, millis, since, note, server, history, errant);
+    }
+
+    ProbeResult olderBy(long millis) {
+        return withAge(ageMillis + millis, sinceMillis + millis).with(history.olderBy(millis));
+    }
+
+    public ProbeResult with(ServerStatus status) {
+        return new ProbeResult(
+                state, writable, source, receiving, ageMillis, sinceMillis, note, status, history, errant);
+    }
+
+    public ProbeResult with(ServerHistory known) {
+        return new ProbeResult(state, writable, source, receiving, ageMillis, sinceMillis, note, server, known, errant);
+    }
+
+    public ProbeResult with(String text) {
+        return new ProbeResult(
+                state, writable, source, receiving, ageMillis, sinceMillis, text, server, history, errant);
+    }
+
+    public ProbeResult with(GtidSet transactions) {
+        return new ProbeResult(
+                state, writable, source, receiving, ageMillis, sinceMillis, note, server, history, transactions);
+    }
+}

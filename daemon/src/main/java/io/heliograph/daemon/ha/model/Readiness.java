@@ -1,0 +1,23 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.net.HostPort;
+import java.util.List;
+
+/** The answer to "if the master died now, what would happen?". The automatic failover starts from the same answer. */
+public sealed interface Readiness {
+
+    /**
+     * The failover would promote {@code candidate}, or a replica that has received more by then.
+     *
+     * @param reason why it ranks first
+     * @param worstCaseLossMillis the period of acknowledged writes that may be lost; 0 with semi-sync
+     * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line each
+     */
+    record Ready(HostPort candidate, String reason, long worstCaseLossMillis, List<String> warnings)
+            implements Readiness {}
+
+    /**
+     * @param blockers the most important first; never empty
+     */
+    record Blocked(List<Blocker> blockers) implements Readiness {}
+}

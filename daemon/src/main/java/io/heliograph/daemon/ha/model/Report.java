@@ -1,0 +1,41 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.net.HostPort;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The probe results of one node. Nodes exchange it as JSON.
+ *
+ * @param kinds types of database that it has a login for
+ * @param differences clusters that it does not see as published
+ * @param changed clusters in which a probe result has just changed
+ * @param named promotions that hooks have reported to it, by alias
+ * @param clusters probe results by alias, for the requested clusters
+ * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
+ * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on it
+ */
+public record Report(
+        Set<Monitoring.Kind> kinds,
+        Set<String> differences,
+        Set<String> changed,
+        Map<String, HostPort> named,
+        Map<String, Map<HostPort, ProbeResult>> clusters,
+        Map<String, MasterEvidence> deadMasters,
+        boolean hasPreFailoverHook) {
+
+    /** Adds the time that the request has taken to every age. */
+    public Report olderBy(long millis) {
+        Map<String, Map<HostPort, ProbeResult>> older = new HashMap<>();
+        clusters.forEach((alias, servers) -> {
+            Map<HostPort, ProbeResult> aged = new HashMap<>(servers);
+            aged.replaceAll((server, each) -> each.olderBy(millis));
+            older.put(alias, aged);
+        });
+        Map<String, MasterEvidence> evidence = new HashMap<>(deadMasters);
+        evidence.replaceAll((alias, each) -> each.olderBy(millis));
+        return new Report(kinds, differences, changed, named, older, evidence, hasPreFailoverHook);
+    }
+}

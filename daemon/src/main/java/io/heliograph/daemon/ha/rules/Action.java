@@ -1,0 +1,34 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.net.HostPort;
+import java.util.List;
+
+/** What the leader does next. The actions of one round run in parallel. */
+public sealed interface Action {
+
+    record Run(HostPort server, Operation<?> operation) implements Action {}
+
+    /**
+     * Publishes a master, which ends {@link Reparent.Phase#DEMOTING}. The old master means a rollback.
+     *
+     * @param reason for the history
+     * @param steps for the timeline
+     */
+    record Publish(HostPort server, String reason, List<Step> steps) implements Action {}
+
+    record Enter(Reparent.Phase phase, List<HostPort> errantServers) implements Action {}
+
+    /** Asks every node to make the old master read-only, and whether its stores have blanked the keys. */
+    record FenceThroughPeers() implements Action {}
+
+    /** Reads the scheduled events that the operator had disabled on the old master. */
+    record ReadDisabledEvents() implements Action {}
+
+    record SuspendFailover() implements Action {}
+
+    record Wait(Blocker blocker) implements Action {}
+}

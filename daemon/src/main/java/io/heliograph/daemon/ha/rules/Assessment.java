@@ -1,0 +1,401 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Placement;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Decides whether a cluster can fail over automatically. For a live master, the result is the forecast that operators see; for a dead one,
+ * the leader starts the failover if and only if it is {@link Readiness.Ready}.
+ *
+ * @param view the latest result of each server, with errant transactions
+ * @param evidence of each node that cannot reach the master; otherwise this node's
+ * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
+ * @param millis the wall clock, for pauses, maintenance and the cooldown
+ * @param hasHook whether a pre-failover hook runs first, and so fences the master
+ * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
+ */
+public record Assessment(
+        RegisteredCluster cluster,
+        Map<HostPort, ProbeResult> view,
+        List<MasterEvidence> evidence,
+        long pausedUntil,
+        long millis,
+        boolean hasHook,
+        boolean hasLostSemiSync) {
+
+    private static final ProbeResult UNREACHABLE = ProbeResult.without(ProbeResult.State.UNREACHABLE, "");
+
+    public Readiness readiness() {
+        Candidates candidates = Candidates.of(cluster, view, millis);
+        List<HostPort> eligible = candidates.eligible().stream()
+                .filter(server -> !Candidates.isInOtherDataCentre(cluster, server))
+                .toList();
+        List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
+
+        List<Blocker> blockers = new ArrayList<>();
+        Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
+        blockers.addAll(restrictions());
+        if (eligible.isEmpty()) {
+            blockers.addAll(noCandidate(candidates));
+        } else if (safe.isEmpty()) {
+            blockers.add(tooMuchLoss(eligible));
+        }
+        (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
+        evidence.stream()
+                .map(MasterEvidence::hookVeto)
+                .filter(veto -> !veto.isEmpty())
+                .findFirst()
+                .ifPresent(veto -> blockers.add(new Blocker(Blocker.Kind.HOOK_VETO, null, veto, manualFailover())));
+        if (!blockers.isEmpty()) {
+            // no blocker may hide this: the operator is about to stop the server
+            replicas()
+                    .filter(this::isIndispensable)
+                    .forEach(server -> blockers.add(new Blocker(
+                            Blocker.Kind.WRITES_BLOCKED,
+                            server,
+                            stoppingBlocksWrites(server),
+                            "heliograph resume --server " + server)));
+            return new Readiness.Blocked(blockers);
+        }
+        Ranking ranking = new Ranking(cluster, view);
+        HostPort best = ranking.best(safe).orElseThrow();
+        return new Readiness.Ready(
+                best, ranking.reason(best, safe), cluster.policy().maxDataLossMillis(), warnings(safe));
+    }
+
+    /**
+     * Whether the master has restarted read-only, and may be made writable again. That replaces no server, so that maintenance and the
+     * cooldown do not prevent it; a pause does.
+     */
+    public boolean mayReopenMaster() {
+        ProbeResult master = at(master());
+        boolean hasRestarted = master.isReachable()
+                && !master.writable()
+                && master.source() == null
+                && Replicas.known(cluster, master())
+                        .filter(known -> !known.run().isEmpty()
+                                && !known.run().equals(master.server().run()))
+                        .isPresent();
+        return hasRestarted
+                && pausedUntil <= millis
+                && Replicas.rival(cluster, view, server -> false).isEmpty()
+                // replicas of a server that is gone suggest that an operator had promoted it
+                && view.values().stream()
+                        .allMatch(at -> at.source() == null || at(at.source()).isReachable());
+    }
+
+    /** What the operator has asked for, and the cooldown. */
+    private List<Blocker> restrictions() {
+        String alias = cluster.alias();
+        List<Blocker> blockers = new ArrayList<>();
+        if (cluster.isDemoting()) {
+            blockers.add(new Blocker(Blocker.Kind.WAITING, "a switchover or failover is running"));
+        }
+        if (cluster.policy().isSuspended() || hasLostSemiSync) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.SUSPENDED,
+                    master(),
+                    "automatic failover is suspended, because commits stopped waiting for enough semi-sync ACKs",
+                    isMasterAlive()
+                            ? "heliograph cluster configure " + alias + " --auto-failover"
+                            : Replicas.force(cluster)));
+        }
+        if (pausedUntil > millis) {
+            boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
+            blockers.add(new Blocker(
+                    Blocker.Kind.PAUSED,
+                    null,
+                    "automatic failover is paused " + Blocker.until(pausedUntil),
+                    "heliograph resume" + (isOwn ? " " + alias : "")));
+        }
+        blockers.addAll(protectionOfMaster(cluster, millis));
+        return blockers;
+    }
+
+    /** Why an automatic failover must not replace the master, even if it has begun. */
+    static List<Blocker> protectionOfMaster(RegisteredCluster cluster, long millis) {
+        HostPort master = cluster.master().address();
+        FailoverRestrictions restrictions = cluster.restrictions();
+        List<Blocker> blockers = new ArrayList<>();
+        if (cluster.isInMaintenance(master, millis)) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.MAINTENANCE,
+                    master,
+                    "the master, " + master + ", is in maintenance " + Blocker.until(restrictions.pausedUntil(master)),
+                    "heliograph resume --server " + master));
+        }
+        if (restrictions.cooldownUntil() > millis) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.COOLDOWN,
+                    null,
+                    "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil()),
+                    "heliograph acknowledge " + cluster.alias()));
+        }
+        return blockers;
+    }
+
+    private List<Blocker> noCandidate(Candidates candidates) {
+        return candidates.all().stream()
+                .map(each -> {
+                    HostPort server = each.server();
+                    if (each.isEligible()) {
+                        return new Blocker(
+                                Blocker.Kind.OTHER_DATA_CENTRE,
+                                server,
+                                "no replica can be promoted: " + server + " is not in the data centre of the master",
+                                "heliograph cluster configure " + cluster.alias() + " --no-same-dc-only");
+                    }
+                    Blocker.Kind kind = each.blockers().get(0).kind();
+                    String command = kind == Blocker.Kind.MAINTENANCE
+                                    && each.blockers().size() == 1
+                            ? "heliograph resume --server " + server
+                            : isMasterAlive()
+                                            || !at(server).isReachable()
+                                            || !at(server).server().isPromotable()
+                                    ? ""
+                                    : "heliograph failover " + cluster.alias() + " --candidate " + server + " --force";
+                    return new Blocker(kind, server, "no replica can be promoted: " + each.message(), command);
+                })
+                .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
+                .toList();
+    }
+
+    // ---- data loss
+
+    private boolean isAsynchronous() {
+        return cluster.policy().maxDataLossMillis() > 0;
+    }
+
+    /** While the master responds, a replica fails only if it is proven to be too far behind: its last probe can be seconds old. */
+    private boolean isWithinLossLimit(HostPort server) {
+        long limit = cluster.policy().maxDataLossMillis();
+        DataLoss loss = DataLoss.of(evidence);
+        return !isAsynchronous()
+                || (at(master()).isReachable()
+                        ? !loss.lacksOlderThan(
+                                at(server).ageMillis() + limit, at(server).server())
+                        : loss.millis(at(server).server())
+                                .filter(millis -> millis <= limit)
+                                .isPresent());
+    }
+
+    private Blocker tooMuchLoss(List<HostPort> eligible) {
+        Ranking ranking = new Ranking(cluster, view);
+        HostPort best = eligible.stream()
+                .min(Comparator.comparingLong(ranking::missingTransactions).thenComparing(ranking))
+                .orElseThrow();
+        DataLoss loss = DataLoss.of(evidence);
+        ServerStatus status = at(best).server();
+        String cause = loss.positions().isEmpty()
+                ? "no node has probed the master since it started, so that the data loss is unknown"
+                : best
+                        + (loss.transactions(status).isEmpty()
+                                ? " may lack "
+                                : " lacks at least " + loss.transactions(status).size() + " transactions, ")
+                        + loss.millis(status)
+                                .map(time -> "up to the last " + DataLoss.seconds(time))
+                                .orElse("more than the last minute")
+                        + " of writes";
+        return new Blocker(
+                Blocker.Kind.POSSIBLE_DATA_LOSS,
+                best,
+                cause + "; the maximum data loss is "
+                        + DataLoss.seconds(cluster.policy().maxDataLossMillis()),
+                isMasterAlive() ? "" : "heliograph failover " + cluster.alias() + " --candidate " + best + " --force");
+    }
+
+    // ---- whether the replicas confirm that the master is dead, or could
+
+    /**
+     * With semi-sync, so many replicas must be reachable and cut off from the master that the rest cannot acknowledge a commit. Then one of
+     * them has every acknowledged write, unless a restart discarded its relay log.
+     */
+    private Optional<Blocker> confirmSemiSync() {
+        boolean isAutomatic = cluster.policy().isAutomatic();
+        List<HostPort> replicas = replicas()
+                .filter(server -> isAutomatic
+                        ? cluster.semiSync().servers().contains(server)
+                        : !at(server).isReachable() || at(server).server().isSemiSyncReplica())
+                .toList();
+        if (!isAutomatic
+                && (replicas.isEmpty()
+                        || (at(master()).writable() && at(master()).server().fencingAcks() == 0))) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.ASYNCHRONOUS,
+                    master(),
+                    "commits on " + master()
+                            + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set",
+                    "heliograph cluster configure " + cluster.alias() + " --max-data-loss 5s"));
+        }
+        List<Blocker> doubts = replicas.stream()
+                .flatMap(server -> doubtAboutAcks(server, isAutomatic).stream())
+                .toList();
+        return doubts.size() >= Math.max(1, cluster.semiSync().requiredAcks())
+                ? Optional.of(doubts.get(0))
+                : Optional.empty();
+    }
+
+    private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
+        String command = isMasterAlive() ? "" : Replicas.force(cluster);
+        if (!at(server).isReachable()) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.PROBE_FAILED,
+                    server,
+                    "the semi-sync replica " + server
+                            + " is unreachable, and could hold the only copy of an acknowledged write",
+                    command));
+        }
+        if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.RESTARTED,
+                    server,
+                    "the semi-sync replica " + server
+                            + " has not been seen to catch up since it started, and may have lost acknowledged writes",
+                    command));
+        }
+        return stillConnected(server);
+    }
+
+    /**
+     * With asynchronous replication, no replica may be connected, and a majority must be reachable. A replica does not count if it is in
+     * maintenance or was down before the master; one that vanished with the master may be on its side of a partition.
+     */
+    private Optional<Blocker> confirmAsynchronous() {
+        List<HostPort> counted = replicas()
+                .filter(server -> at(server).isReachable()
+                        ? isDirectOrDetached(server)
+                        : !cluster.isInMaintenance(server, millis) && !wasDownBefore(server))
+                .toList();
+        List<HostPort> vanished =
+                counted.stream().filter(server -> !at(server).isReachable()).toList();
+        if (!hasHook && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.PROBE_FAILED,
+                    vanished.get(0),
+                    vanished.get(0)
+                            + (isMasterAlive()
+                                    ? " has only just become unreachable"
+                                    : " became unreachable together with the master")
+                            + ", so that a failure cannot be told from a network partition",
+                    isMasterAlive() ? "" : Replicas.force(cluster)));
+        }
+        return counted.stream()
+                .flatMap(server -> stillConnected(server).stream())
+                .findFirst();
+    }
+
+    private boolean isDirectOrDetached(HostPort server) {
+        return !at(server).isConnected() || master().equals(at(server).source());
+    }
+
+    private boolean wasDownBefore(HostPort server) {
+        List<MasterEvidence> witnesses =
+                evidence.stream().filter(each -> !each.positions().isEmpty()).toList();
+        return 2
+                        * witnesses.stream()
+                                .filter(each -> each.downBefore().contains(server))
+                                .count()
+                > witnesses.size();
+    }
+
+    private Optional<Blocker> stillConnected(HostPort server) {
+        return !isMasterAlive()
+                        && at(server).isConnected()
+                        && master().equals(at(server).source())
+                ? Optional.of(new Blocker(
+                        Blocker.Kind.MASTER_REACHABLE,
+                        server,
+                        server + " is still connected to the master, which may be alive",
+                        ""))
+                : Optional.empty();
+    }
+
+    // ---- warnings
+
+    private List<String> warnings(List<HostPort> candidates) {
+        List<String> warnings = new ArrayList<>();
+        Placement placement = cluster.monitoring().orElseThrow().placement();
+        List<HostPort> live = replicas()
+                .filter(server -> isAsynchronous()
+                        ? at(server).isReachable()
+                        : cluster.semiSync().servers().contains(server))
+                .toList();
+        long near = live.stream()
+                .filter(server -> placement.isSameDataCentre(master(), server))
+                .count();
+        boolean isUnconfirmed = near > 0
+                && (isAsynchronous()
+                        ? !hasHook && 2 * near >= live.size()
+                        : near >= cluster.semiSync().requiredAcks());
+        if (isUnconfirmed || candidates.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
+            warnings.add("if the master's whole data centre, "
+                    + placement.dataCentres().get(master()) + ", fails, there is no automatic failover");
+        }
+        if (isAsynchronous() && !hasHook) {
+            warnings.add(
+                    "a master that is cut off from the nodes keeps accepting writes, which are lost: no pre-failover hook fences it");
+        }
+        for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
+            if (!at(server).server().isPromotable() || !at(server).errant().isEmpty()) {
+                warnings.add(
+                        server
+                                + " sends ACKs, but cannot pass transactions on: the failover is blocked if only it has the last one");
+            }
+            if (cluster.isInMaintenance(server, millis)) {
+                warnings.add(
+                        isIndispensable(server)
+                                ? stoppingBlocksWrites(server)
+                                : server + " is still a semi-sync replica: do not stop it until this warning has gone");
+            }
+        }
+        return warnings;
+    }
+
+    /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */
+    private boolean isIndispensable(HostPort server) {
+        return at(master()).writable()
+                && at(server).isReachable()
+                && cluster.isInMaintenance(server, millis)
+                && cluster.semiSync().servers().contains(server)
+                && !Reconcile.canSpare(cluster, view, server, millis);
+    }
+
+    private static String stoppingBlocksWrites(HostPort server) {
+        return "stopping " + server + " will block writes: too few other replicas send semi-sync ACKs";
+    }
+
+    private String manualFailover() {
+        return "heliograph failover " + cluster.alias();
+    }
+
+    private HostPort master() {
+        return cluster.master().address();
+    }
+
+    /** An error is a sign of life. */
+    private boolean isMasterAlive() {
+        return at(master()).state() != ProbeResult.State.UNREACHABLE;
+    }
+
+    private Stream<HostPort> replicas() {
+        return cluster.monitoring().orElseThrow().servers().stream()
+                .filter(server -> !server.equals(master()) && !at(server).isAlias());
+    }
+
+    private ProbeResult at(HostPort server) {
+        return view.getOrDefault(server, UNREACHABLE);
+    }
+}

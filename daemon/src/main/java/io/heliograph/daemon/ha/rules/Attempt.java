@@ -1,0 +1,139 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one leader remembers of one switchover or failover. A new reparent or a new term gets a new object, so that everything here can be
+ * lost: the next leader finds it out again from the log and the servers.
+ */
+public final class Attempt {
+
+    /** A switchover that has not published its candidate after this time rolls back. It also bounds some waits of a failover. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    final Streak oldMasterUnreachable = new Streak();
+    /** The old master is read-only, and its GTID set is still {@link #demotedGtids}. */
+    final Streak oldMasterQuiet = new Streak();
+    /** No store names the old master, and no node that reaches it finds it writable. */
+    final Streak fencedByPeers = new Streak();
+    /** The peers have been asked to fence the old master. */
+    final Streak fencingThroughPeers = new Streak();
+    /** Too few replicas acknowledge the commits of the new master. */
+    final Streak lacksAcks = new Streak();
+    /** Every server replicates from the new master. */
+    final Streak repointed = new Streak();
+
+    /** The old master's GTID set after a marker transaction. */
+    @Nullable
+    GtidSet marker;
+    /** The old master's GTID set when it was first seen read-only. */
+    @Nullable
+    GtidSet demotedGtids;
+    /** The new master's GTID set when it was first seen writable. */
+    @Nullable
+    GtidSet promotedGtids;
+
+    /** The events that were disabled on the old master. */
+    @Nullable
+    Set<String> disabledEvents;
+
+    /** Why the switchover must roll back; empty if it need not. */
+    String rollbackCause = "";
+    /** What the peers have not fenced yet; empty for nothing. */
+    String pendingFence = "";
+
+    @Nullable
+    HostPort beingFenced;
+
+    int clientChecks;
+    boolean hasEnabledEvents;
+
+    private final long id;
+    private final Moment started;
+    private final Map<HostPort, String> errors = new HashMap<>();
+    private String lastWait = "timed out";
+
+    public Attempt(long id, Moment started) {
+        this.id = id;
+        this.started = started;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    /** Time since this leader began or resumed the reparent. */
+    public Duration elapsed(Moment now) {
+        return now.since(started);
+    }
+
+    public void completed(Action.Run run, Outcome<?> outcome) {
+        Operation<?> operation = run.operation();
+        Object value = outcome.value();
+        if (value == null) {
+            errors.put(run.server(), outcome.message());
+            if (operation instanceof Operation.Demote && outcome.state() == Outcome.State.ERROR) {
+                // applications have already waited for a second
+                rollbackCause = run.server() + " does not become read-only, because " + outcome.message();
+            }
+            return;
+        }
+        errors.remove(run.server());
+        if (operation instanceof Operation.WriteMarker) {
+            marker = (GtidSet) value;
+        } else if (operation instanceof Operation.EnableEvents) {
+            hasEnabledEvents = (Boolean) value;
+        } else if (operation instanceof Operation.FindCommittingClient) {
+            clientChecks++;
+            rollbackCause = value.equals("") ? rollbackCause : privilegedWriter((String) value, run.server());
+        }
+    }
+
+    static String privilegedWriter(String client, HostPort server) {
+        return client + " writes to " + server
+                + " although it is read-only; revoke READ_ONLY ADMIN and SUPER from this user";
+    }
+
+    /** The error of the last operation on a server, if it failed. */
+    public Optional<String> errorOf(HostPort server) {
+        return Optional.ofNullable(errors.get(server));
+    }
+
+    public void peersResponded(Sample<String> pending) {
+        pendingFence = pending.value();
+        fencingThroughPeers.observe(pending, true);
+        fencedByPeers.observe(pending, pendingFence.isEmpty());
+    }
+
+    /**
+     * @param server on which a {@link Operation.Fence} is still running, so that it is missing from the view; null for none
+     */
+    public void setBeingFenced(@Nullable HostPort server) {
+        beingFenced = server;
+    }
+
+    public void setDisabledEvents(Set<String> events) {
+        disabledEvents = events;
+    }
+
+    public void waitsFor(Blocker blocker) {
+        lastWait = blocker.message();
+    }
+
+    String lastWait() {
+        return lastWait;
+    }
+}

@@ -1,0 +1,68 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Bounds what a failover loses with asynchronous replication, from the evidence of all nodes. Times are ages in milliseconds, by monotonic
+ * clocks.
+ *
+ * @param positions the master's GTID positions, newest first
+ * @param deathMillis the master accepted no write after this time, unless it is isolated rather than dead
+ */
+public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
+
+    public static DataLoss of(List<MasterEvidence> evidence) {
+        long alive =
+                evidence.stream().mapToLong(MasterEvidence::aliveMillis).min().orElse(0);
+        // a node that lost the master before another one's last sign of life was only cut off
+        long death = evidence.stream()
+                .mapToLong(MasterEvidence::silentMillis)
+                .filter(silent -> silent <= alive)
+                .max()
+                .orElse(alive);
+        return new DataLoss(
+                evidence.stream()
+                        .flatMap(each -> each.positions().stream())
+                        .sorted(Comparator.comparingLong(MasterEvidence.Position::ageMillis))
+                        .toList(),
+                death);
+    }
+
+    /** The period before the master's death whose writes a replica may lack; empty if it has none of the known positions. */
+    Optional<Long> millis(ServerStatus replica) {
+        return positions.stream()
+                .filter(each -> replica.retrieved().contains(each.gtids()))
+                .findFirst()
+                .map(each -> Math.max(0, each.ageMillis() - deathMillis));
+    }
+
+    /** Whether a replica lacks a transaction that the master had this long ago. */
+    boolean lacksOlderThan(long ageMillis, ServerStatus replica) {
+        return positions.stream()
+                .filter(each -> each.ageMillis() > ageMillis)
+                .limit(1)
+                .anyMatch(each -> !replica.retrieved().contains(each.gtids()));
+    }
+
+    /** The oldest position that a candidate may have to lose at most {@code limitMillis}; empty if none is recent enough. */
+    public Optional<GtidSet> minimum(long limitMillis) {
+        return positions.stream()
+                .filter(each -> each.ageMillis() - deathMillis <= limitMillis)
+                .reduce((newer, older) -> older)
+                .map(MasterEvidence.Position::gtids);
+    }
+
+    /** The transactions that the master is known to have had, and that a replica lacks. */
+    GtidSet transactions(ServerStatus replica) {
+        return positions.isEmpty() ? GtidSet.NONE : positions.get(0).gtids().subtract(replica.retrieved());
+    }
+
+    static String seconds(long millis) {
+        return (millis + 999) / 1000 + " s";
+    }
+}

@@ -1,0 +1,504 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first phase of a failover: cuts the replicas off from the old master, and publishes one that has everything that must not be lost.
+ * If the old master returns in time, it is published instead.
+ */
+final class Failover {
+
+    /** For this long, the ranking decides even if another candidate has less relay log to apply. */
+    private static final Duration RANKING_TIMEOUT = Duration.ofSeconds(1);
+    /** Where some loss is allowed, the failover spends this long on losing less. */
+    private static final Duration RESCUE_TIMEOUT = Duration.ofSeconds(3);
+    /** Time for proxies to close their connections. Without semi-sync, nothing else keeps applications from an isolated master. */
+    private static final Duration PROXY_DRAIN_TIME = Duration.ofSeconds(1);
+    /** Bounds the delay that an unavailable store adds. */
+    private static final Duration FENCING_TIMEOUT = Duration.ofSeconds(3);
+
+    private final Round round;
+    private final RegisteredCluster cluster;
+    private final Reparent reparent;
+    private final HostPort master;
+    private final Ranking ranking;
+    /** Servers that this failover does not promote, but that can pass transactions on to its candidate. */
+    private final Set<HostPort> donors;
+    /** The reachable servers that can have transactions of the old master. */
+    private final List<HostPort> members;
+    /** The members that may be promoted, if they have enough. */
+    private final List<HostPort> candidates;
+    /** The candidate to promote; null while none has enough. */
+    private final @Nullable HostPort chosen;
+
+    Failover(Round round) {
+        this.round = round;
+        this.cluster = round.cluster();
+        this.reparent = round.reparent();
+        this.master = reparent.from();
+        this.ranking = new Ranking(cluster, round.view());
+        this.donors = donors();
+        this.members = members();
+        this.candidates = members.stream()
+                .filter(server -> isPromotable(server) && !donors.contains(server))
+                .toList();
+        this.chosen = choose().orElse(null);
+    }
+
+    List<Action> next() {
+        return Round.firstOf(
+                this::checkForRival,
+                this::fenceReachableMaster,
+                this::stopReceivers,
+                this::keepReturnedMaster,
+                this::checkMayReplaceMaster,
+                this::confirmNoWriteIsElsewhere,
+                this::catchUpFromDonor,
+                this::drainCandidate,
+                this::fenceIsolatedMaster,
+                this::publishCandidate);
+    }
+
+    // ---- phases
+
+    private List<Action> checkForRival() {
+        return isForced()
+                ? List.of()
+                : Replicas.rival(cluster, round.view(), server -> false).<Action>map(Action.Wait::new).stream()
+                        .toList();
+    }
+
+    /** For a master that the operator replaces although it responds, for example because its commits hang. */
+    private List<Action> fenceReachableMaster() {
+        boolean hasTimedOut = round.hasTakenLongerThan(Attempt.TIMEOUT);
+        if (!isMasterAbandoned()) {
+            return List.of();
+        }
+        if (!round.isReachable(master)) {
+            return hasTimedOut || !reparent.baseline().witnesses().contains(master)
+                    ? List.of()
+                    : await(master, "is unreachable, and may still be writable");
+        }
+        if (round.at(master).writable()) {
+            return Round.run(master, new Operation.Fence());
+        }
+        // a hung master may never send its last transactions
+        return reachableReplicas()
+                .filter(server -> !hasTimedOut
+                        && master.equals(round.at(server).source())
+                        && Replicas.isReceiverStarted(round.at(server))
+                        && !Replicas.contains(round.at(server), round.at(master)))
+                .findFirst()
+                .map(server -> await(server, "is receiving the last transactions"))
+                .orElse(List.of());
+    }
+
+    /** With semi-sync, this is what fences the old master: no commit gets its ACK any more. */
+    private List<Action> stopReceivers() {
+        return reachableReplicas()
+                .filter(server ->
+                        Replicas.isReceiverStarted(round.at(server)) && !round.mayStayBelow(server, donors::contains))
+                .flatMap(server -> stopReceiver(server).stream())
+                .toList();
+    }
+
+    private List<Action> stopReceiver(HostPort server) {
+        ProbeResult replica = round.at(server);
+        HostPort source = replica.source();
+        if (chosen == null
+                && source != null
+                && donors.contains(source)
+                && round.isReachable(source)
+                && !Replicas.contains(replica, round.at(source))) {
+            return await(server, "is receiving the last transactions from " + source);
+        }
+        boolean isRelayLogExpendable = !replica.server().isPromotable()
+                && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
+        if (Replicas.isApplierRunning(replica) || isRelayLogExpendable) {
+            return Round.run(server, new Operation.StopReceiver());
+        }
+        // with both threads stopped, MariaDB would discard the relay log
+        boolean isNeeded = replica.server().isPromotable()
+                && (!mayLoseData() || round.attempt().errorOf(server).isEmpty())
+                && !(mayLoseData() && round.hasTakenLongerThan(RESCUE_TIMEOUT));
+        return isNeeded ? Round.run(server, new Operation.StartApplier()) : List.of();
+    }
+
+    private List<Action> keepReturnedMaster() {
+        if (!master.equals(chosen)) {
+            return List.of();
+        }
+        return isAutomatic()
+                ? List.of(new Action.Publish(
+                        master,
+                        reparent.reason(),
+                        List.of(round.step(
+                                Step.Type.CANDIDATE_CHOSEN,
+                                master + " is back with all transactions, and stays the master"))))
+                : round.rollBack(master + " has returned with all transactions, and stays the master");
+    }
+
+    private List<Action> checkMayReplaceMaster() {
+        return isAutomatic()
+                ? Assessment.protectionOfMaster(cluster, round.now().millis()).stream()
+                        .<Action>map(Action.Wait::new)
+                        .toList()
+                : List.of();
+    }
+
+    /**
+     * Every server that may hold the only copy of an acknowledged write must be reachable, stopped, and still have it. A forced failover
+     * waits briefly, so that one slow response hides no loss.
+     */
+    private List<Action> confirmNoWriteIsElsewhere() {
+        List<Action> doubts = new ArrayList<>();
+        List<HostPort> needed = isAutomatic()
+                ? semiSyncReplicas()
+                : isForced() && round.hasTakenLongerThan(RESCUE_TIMEOUT)
+                        ? List.of()
+                        : reparent.baseline().witnesses();
+        for (HostPort server : needed) {
+            if (server.equals(master)) {
+                continue;
+            }
+            if (!round.isReachable(server)) {
+                doubts.addAll(await(server, "is unreachable, and may have transactions that the others lack"));
+            } else if (isAutomatic() && Replicas.isReceiverStarted(round.at(server))) {
+                doubts.addAll(
+                        await(
+                                server,
+                                "can still acknowledge commits: its applier is stopped, and stopping its receiver would discard its relay log"));
+            } else if (isAutomatic() && !Replicas.isVerified(cluster, server, round.at(server))) {
+                doubts.addAll(await(server, "was restarted, and may have lost transactions that no other replica has"));
+            }
+        }
+        return doubts.size() >= (isAutomatic() ? Math.max(1, reparent.semiSync().requiredAcks()) : 1)
+                ? doubts
+                : List.of();
+    }
+
+    /** If only a donor has the last transactions, a candidate replicates from it until it has caught up. */
+    private List<Action> catchUpFromDonor() {
+        if (chosen != null) {
+            return List.of();
+        }
+        HostPort receiver = ranking.best(candidates.stream()
+                        .filter(server -> round.at(server).source() != null)
+                        .toList())
+                .orElse(null);
+        if (receiver == null) {
+            boolean isNamed = !reparent.to().equals(master);
+            return List.of(new Action.Wait(new Blocker(
+                    Blocker.Kind.NO_CANDIDATE,
+                    null,
+                    isNamed
+                            ? reparent.to() + " is unreachable, or cannot be promoted"
+                            : "no reachable replica can be promoted",
+                    forceAnyReplica())));
+        }
+        HostPort donor = donor().orElse(null);
+        if (donor == null) {
+            String cause = members.stream()
+                    .filter(server -> !Replicas.contains(round.at(receiver), round.at(server)))
+                    .findFirst()
+                    .map(server -> server + " has transactions that " + receiver + " lacks, and cannot pass them on")
+                    .orElse("promoting " + receiver + " would exceed the maximum data loss");
+            return List.of(
+                    new Action.Wait(new Blocker(Blocker.Kind.POSSIBLE_DATA_LOSS, receiver, cause, force(receiver))));
+        }
+        // repointing discards the receiver's relay log, and the donor sends only what it has applied
+        return Round.firstOf(
+                () -> drain(receiver),
+                () -> drain(donor),
+                () -> Round.run(
+                        receiver,
+                        new Operation.Repoint(donor, round.at(receiver).errant(), false, true)));
+    }
+
+    private List<Action> drainCandidate() {
+        return drain(Objects.requireNonNull(chosen));
+    }
+
+    /** With asynchronous replication, applications may still reach a master that the leader cannot. */
+    private List<Action> fenceIsolatedMaster() {
+        Attempt attempt = round.attempt();
+        boolean isOver = attempt.fencedByPeers.heldFor(PROXY_DRAIN_TIME)
+                || (!attempt.pendingFence.isEmpty() && attempt.fencingThroughPeers.heldFor(FENCING_TIMEOUT));
+        return !isAutomatic() || !mayLoseData() || isOver ? List.of() : List.of(new Action.FenceThroughPeers());
+    }
+
+    private List<Action> publishCandidate() {
+        HostPort candidate = Objects.requireNonNull(chosen);
+        String pending = round.attempt().pendingFence;
+        String loss = describeLoss(candidate);
+        List<Step> steps = new ArrayList<>();
+        steps.add(round.step(
+                Step.Type.FENCED,
+                "the replicas no longer receive from " + master
+                        + (pending.isEmpty() ? "" : "; fencing timed out: " + pending)));
+        steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
+        if (!loss.isEmpty()) {
+            steps.add(round.step(Step.Type.DATA_LOSS, loss));
+        }
+        return List.of(new Action.Publish(candidate, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps));
+    }
+
+    // ---- the choice
+
+    private Optional<HostPort> choose() {
+        if (members.contains(master) && hasEverything(master)) {
+            return Optional.of(master);
+        }
+        List<HostPort> sufficient =
+                candidates.stream().filter(this::isWithinLossLimit).toList();
+        List<HostPort> complete =
+                sufficient.stream().filter(this::hasEverything).toList();
+        boolean hasWaited = round.hasTakenLongerThan(RESCUE_TIMEOUT);
+        Comparator<HostPort> byRelayLog = Comparator.comparing(
+                server -> round.hasTakenLongerThan(RANKING_TIMEOUT) && !Replicas.isDrained(round.at(server)));
+        Optional<HostPort> lossless = complete.stream().min(byRelayLog.thenComparing(ranking));
+        if (!mayLoseData() || (lossless.isPresent() && !hasWaited) || (!hasWaited && donor().isPresent())) {
+            return lossless;
+        }
+        // some loss is allowed: neither a replica that cannot be promoted nor a blocked applier holds the failover up
+        Comparator<HostPort> byBlockedApplier =
+                Comparator.comparing(server -> hasWaited && !Replicas.isDrained(round.at(server)));
+        return sufficient.stream()
+                .min(byBlockedApplier
+                        .thenComparing(ranking::missingTransactions)
+                        .thenComparing(ranking));
+    }
+
+    /** Whether a server has received every transaction that another member may have acknowledged. */
+    private boolean hasEverything(HostPort server) {
+        List<HostPort> semiSyncReplicas = isAutomatic() ? semiSyncReplicas() : List.of();
+        return members.stream()
+                .filter(other -> semiSyncReplicas.isEmpty()
+                        || semiSyncReplicas.contains(other)
+                        || round.at(other).server().isPromotable())
+                .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
+    }
+
+    private boolean isWithinLossLimit(HostPort server) {
+        return round.at(server)
+                .server()
+                .retrieved()
+                .contains(GtidSet.parse(reparent.baseline().minimumGtids()));
+    }
+
+    /** A forced failover accepts the errant transactions of the candidate that the operator names. */
+    private boolean isPromotable(HostPort server) {
+        ProbeResult at = round.at(server);
+        return at.server().isPromotable() && (at.errant().isEmpty() || (isForced() && server.equals(reparent.to())));
+    }
+
+    private Optional<HostPort> donor() {
+        return members.stream()
+                .filter(server -> donors.contains(server)
+                        && isPromotable(server)
+                        && hasEverything(server)
+                        && isWithinLossLimit(server))
+                .findFirst();
+    }
+
+    private Set<HostPort> donors() {
+        List<HostPort> replicas = round.servers().stream()
+                .filter(server -> !server.equals(master))
+                .toList();
+        if (!reparent.to().equals(master)) {
+            return replicas.stream()
+                    .filter(server -> !server.equals(reparent.to()))
+                    .collect(Collectors.toSet());
+        }
+        Set<HostPort> excluded = replicas.stream()
+                .filter(server -> cluster.policy().noPromote().contains(server)
+                        || (isAutomatic()
+                                && (cluster.isInMaintenance(server, round.now().millis())
+                                        || Candidates.isInOtherDataCentre(cluster, server))))
+                .collect(Collectors.toSet());
+        // these are promoted only if no other server can be
+        excludeIfPossible(
+                excluded, server -> cluster.isInMaintenance(server, round.now().millis()));
+        excludeIfPossible(excluded, ranking::isTooNew);
+        return excluded;
+    }
+
+    private boolean hasCaughtUp(HostPort server) {
+        return mayLoseData()
+                ? isWithinLossLimit(server)
+                : reachableReplicas().allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
+    }
+
+    private void excludeIfPossible(Set<HostPort> excluded, Predicate<HostPort> isUndesirable) {
+        if (reachableReplicas()
+                .anyMatch(server -> !excluded.contains(server)
+                        && isPromotable(server)
+                        && round.at(server).source() != null
+                        && !isUndesirable.test(server)
+                        && (!round.hasTakenLongerThan(RESCUE_TIMEOUT) || hasCaughtUp(server)))) {
+            reachableReplicas().filter(isUndesirable).forEach(excluded::add);
+        }
+    }
+
+    /**
+     * The old master and its replicas. If the previous reparent had not repointed any replica yet, the master before it and its replicas
+     * hold the acknowledged transactions instead.
+     */
+    private List<HostPort> members() {
+        HostPort earlier = reparent.earlierMaster();
+        boolean hasReplicas = round.isReachable(master)
+                || round.view().values().stream().anyMatch(each -> master.equals(each.source()));
+        HostPort top = hasReplicas || earlier == null ? master : earlier;
+        return round.servers().stream()
+                .filter(server -> round.isReachable(server) && round.at(server).isReachable())
+                .filter(server -> {
+                    HostPort source = round.at(server).source();
+                    if (server.equals(master)) {
+                        return !isMasterAbandoned();
+                    }
+                    // a replica that the previous reparent has not repointed can have acknowledged nothing, but is a
+                    // candidate if it has enough
+                    return isForced()
+                            || server.equals(top)
+                            || top.equals(source)
+                            || (source != null && (donors.contains(source) || isOrphan(server, source)));
+                })
+                .toList();
+    }
+
+    /** Whether a server replicated from an intermediate master that is unreachable, too. */
+    private boolean isOrphan(HostPort server, HostPort source) {
+        List<HostPort> eligible = cluster.monitoring().orElseThrow().eligible();
+        return reparent.earlierMaster() == null
+                && eligible.contains(server)
+                && eligible.contains(source)
+                && !round.isReachable(source);
+    }
+
+    // ---- helpers
+
+    private List<Action> drain(HostPort server) {
+        if (Replicas.isDrained(round.at(server))) {
+            return List.of();
+        }
+        if (!Replicas.isApplierRunning(round.at(server))) {
+            return Round.run(server, new Operation.StartApplier());
+        }
+        List<HostPort> idle = reachableReplicas()
+                .filter(other -> isPromotable(other) && Replicas.isDrained(round.at(other)))
+                .toList();
+        return Round.await(
+                server,
+                "is applying its relay log",
+                ranking.best(idle).map(this::force).orElse(abortIfMasterIsBack()));
+    }
+
+    private String whyChosen(HostPort candidate) {
+        if (candidate.equals(reparent.to())) {
+            return "named by the operator";
+        }
+        List<HostPort> equals = candidates.stream()
+                .filter(other -> Replicas.contains(round.at(other), round.at(candidate)))
+                .toList();
+        return equals.size() == 1 && candidates.size() > 1
+                ? "it has received the most transactions"
+                : ranking.reason(candidate, equals);
+    }
+
+    /** What the new master lacks, as far as any node has seen; empty if nothing is known to be lost. */
+    private String describeLoss(HostPort candidate) {
+        ServerStatus promoted = round.at(candidate).server();
+        List<String> parts = new ArrayList<>();
+        GtidSet lost = round.loss().transactions(promoted);
+        for (HostPort server : round.view().keySet()) {
+            lost = lost.union(round.at(server)
+                    .server()
+                    .retrieved()
+                    .subtract(round.at(server).errant())
+                    .subtract(promoted.retrieved()));
+        }
+        if (!lost.isEmpty()) {
+            parts.add(candidate + " lacks at least " + lost.size() + " transactions of " + master + ": " + lost
+                    + ". Save them before a server that has them is rebuilt");
+        }
+        boolean isProven = isAutomatic()
+                ? !mayLoseData()
+                : !isForced() && reparent.semiSync().requiredAcks() > 0;
+        if (!isProven && !round.isReachable(master)) {
+            parts.add(round.loss()
+                    .millis(promoted)
+                    .map(millis -> "writes of the last " + DataLoss.seconds(millis) + " before the failure may be lost")
+                    .orElse("an unknown period of writes before the failure may be lost"));
+        }
+        return String.join("; ", parts);
+    }
+
+    private Stream<HostPort> reachableReplicas() {
+        return round.servers().stream()
+                .filter(server -> !server.equals(master)
+                        && round.isReachable(server)
+                        && round.at(server).isReachable());
+    }
+
+    private List<HostPort> semiSyncReplicas() {
+        return reparent.semiSync().servers().stream()
+                .filter(server -> !server.equals(master))
+                .toList();
+    }
+
+    private boolean isAutomatic() {
+        return reparent.kind() == Reparent.Kind.AUTOMATIC_FAILOVER;
+    }
+
+    private boolean isForced() {
+        return reparent.kind() == Reparent.Kind.FORCED_FAILOVER;
+    }
+
+    private boolean mayLoseData() {
+        return isForced() || (isAutomatic() && reparent.semiSync().requiredAcks() == 0);
+    }
+
+    /** Whether the operator wants another master even if the old one responds. */
+    private boolean isMasterAbandoned() {
+        return isForced() || reparent.baseline().witnesses().contains(master);
+    }
+
+    private List<Action> await(HostPort server, String text) {
+        return Round.await(server, text, isForced() ? "" : Replicas.force(cluster));
+    }
+
+    private String force(HostPort candidate) {
+        return "heliograph failover " + cluster.alias() + " --candidate " + candidate + " --force";
+    }
+
+    private String forceAnyReplica() {
+        return ranking.best(reachableReplicas()
+                        .filter(server -> round.at(server).server().isPromotable())
+                        .toList())
+                .map(this::force)
+                .orElse(abortIfMasterIsBack());
+    }
+
+    private String abortIfMasterIsBack() {
+        return round.isReachable(master) ? "heliograph abort " + cluster.alias() : "";
+    }
+}

@@ -1,0 +1,425 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Decides, from the status of the servers, whether a switchover or manual failover may begin, and with which candidate. */
+public final class Preflight {
+
+    /**
+     * The operator's request.
+     *
+     * @param candidate the replica to promote; null selects the best one
+     * @param kind any but {@link Reparent.Kind#AUTOMATIC_FAILOVER}
+     * @param ignored blockers that a switchover overrides; a kind that is not ignorable has no effect
+     * @param reason recorded in the history
+     */
+    public record Request(@Nullable HostPort candidate, Reparent.Kind kind, Set<Kind> ignored, String reason) {
+
+        public static Request switchover(@Nullable HostPort candidate, Set<Kind> ignored, String reason) {
+            return new Request(candidate, Reparent.Kind.SWITCHOVER, ignored, reason);
+        }
+
+        /** The operator declares the master dead. A forced failover has only the blockers that make it impossible. */
+        public static Request failover(@Nullable HostPort candidate, boolean isForced, String reason) {
+            return new Request(
+                    candidate,
+                    isForced ? Reparent.Kind.FORCED_FAILOVER : Reparent.Kind.MANUAL_FAILOVER,
+                    Set.of(),
+                    reason);
+        }
+
+        public boolean isFailover() {
+            return kind != Reparent.Kind.SWITCHOVER;
+        }
+
+        public boolean isForced() {
+            return kind == Reparent.Kind.FORCED_FAILOVER;
+        }
+
+        boolean ignores(Kind blocker) {
+            return blocker.isIgnorable() && (isForced() || ignored.contains(blocker));
+        }
+    }
+
+    private final RegisteredCluster cluster;
+    private final Request request;
+    private final List<HostPort> monitored;
+    private final Function<HostPort, Outcome<ServerStatus>> outcomes;
+    private final Map<HostPort, ServerStatus> statuses = new LinkedHashMap<>();
+
+    /** The servers that responded, unless their identity has changed. */
+    private final Map<HostPort, ProbeResult> view;
+
+    private final @Nullable ProbeResult probedMaster;
+    private final Candidates candidates;
+    private final HostPort from;
+    private final long millis;
+    private final @Nullable HostPort candidate;
+    private final List<Blocker> blockers = new ArrayList<>();
+
+    /**
+     * @param request its candidate must have the name that the cluster uses
+     * @param outcomes the status that each server has just reported
+     * @param probedMaster the last periodic probe of the master; null if there is none
+     * @param millis the wall clock, for maintenance
+     */
+    public Preflight(
+            RegisteredCluster cluster,
+            Request request,
+            Function<HostPort, Outcome<ServerStatus>> outcomes,
+            Function<Map<HostPort, ServerStatus>, ServerNames> names,
+            @Nullable ProbeResult probedMaster,
+            long millis) {
+        this.cluster = cluster;
+        this.request = request;
+        this.outcomes = outcomes;
+        this.probedMaster = probedMaster;
+        this.millis = millis;
+        this.monitored = cluster.monitoring().orElseThrow().servers();
+        this.from = cluster.master().address();
+        for (HostPort server : monitored) {
+            ServerStatus status = outcomes.apply(server).value();
+            if (status != null) {
+                statuses.put(server, status);
+            }
+        }
+        this.view = Replicas.view(cluster, names.apply(statuses), statuses);
+        Map<HostPort, ProbeResult> judged = new HashMap<>(view);
+        if (request.isFailover()) {
+            judged.remove(from); // a candidate need not be connected to a master that is being replaced
+        }
+        this.candidates = Candidates.of(cluster, judged, millis);
+        this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
+        check(candidate);
+    }
+
+    /** The replica that is expected to be promoted; null if there is none. */
+    public @Nullable HostPort candidate() {
+        return candidate;
+    }
+
+    /** Empty if the operation may begin. */
+    public List<Blocker> blockers() {
+        return blockers.stream().distinct().toList();
+    }
+
+    /** The operation to begin; null if there is no candidate. */
+    public @Nullable Reparent reparent() {
+        return candidate == null ? null : reparent(candidate);
+    }
+
+    private void check(@Nullable HostPort to) {
+        if (cluster.isDemoting()
+                && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
+            block(
+                    Kind.SWITCHOVER_RUNNING,
+                    "a switchover is already running; see heliograph cluster show " + cluster.alias());
+        }
+        if (request.isFailover()) {
+            checkMasterForFailover();
+        } else {
+            checkMasterForSwitchover();
+        }
+        if (to == null) {
+            boolean canForce = request.isFailover() && monitored.stream().anyMatch(this::canBeForced);
+            blockers.add(new Blocker(
+                    Kind.NO_CANDIDATE,
+                    null,
+                    "no replica can be promoted",
+                    canForce ? Replicas.force(cluster) : forceErrantReplica()));
+            candidates.all().forEach(this::checkReplica);
+        } else {
+            checkCandidate(to);
+        }
+        for (HostPort server : statuses.keySet()) {
+            if (!request.isForced() || server.equals(to)) {
+                checkServer(server, to);
+            }
+        }
+
+        if (request.isFailover() && !request.isForced()) {
+            checkNothingIsLost(to);
+        }
+    }
+
+    /** A replica in maintenance comes last, even if the operator ignores that blocker. */
+    private @Nullable HostPort bestCandidate() {
+        Ranking ranking = new Ranking(cluster, view);
+        return candidates.all().stream()
+                .filter(each -> request.isForced()
+                        ? canBeForced(each.server())
+                        : each.blockers().stream().map(Blocker::kind).allMatch(request::ignores))
+                .map(Candidate::server)
+                .filter(view::containsKey)
+                .min(Comparator.comparing((HostPort server) -> cluster.isInMaintenance(server, millis))
+                        .thenComparing(ranking.mostCompleteFirst()))
+                .orElse(null);
+    }
+
+    /** A forced failover accepts errant transactions only on a candidate that the operator names. */
+    private String forceErrantReplica() {
+        return view.keySet().stream()
+                .filter(server -> request.isFailover()
+                        && !server.equals(from)
+                        && status(server).isPromotable()
+                        && !cluster.policy().noPromote().contains(server))
+                .findFirst()
+                .map(server -> "heliograph failover " + cluster.alias() + " --candidate " + server + " --force")
+                .orElse("");
+    }
+
+    /** Whether a forced failover may choose this server by itself. */
+    private boolean canBeForced(HostPort server) {
+        return canPassOn(server) && !cluster.policy().noPromote().contains(server);
+    }
+
+    /** Records a blocker, unless the request ignores it. */
+    public void block(Kind kind, String message) {
+        if (!kind.isIgnorable()) {
+            blockers.add(new Blocker(kind, message));
+        } else if (!request.ignores(kind)) {
+            String hint = request.isFailover()
+                    ? "; to proceed anyway, add --force"
+                    : "; to proceed anyway, add --ignore " + kind.text();
+            blockers.add(new Blocker(kind, message + hint));
+        }
+    }
+
+    // ---- the master
+
+    private ServerStatus.@Nullable BlockedWrites blockedWrites() {
+        return probedMaster == null ? null : probedMaster.server().blockedWrites();
+    }
+
+    private void checkMasterForSwitchover() {
+        String master = "the master " + from;
+        String failover = "run heliograph failover " + cluster.alias();
+        if (outcome(from).state() == Outcome.State.ERROR) {
+            block(Kind.PROBE_FAILED, describeFailure(from));
+        } else if (!statuses.containsKey(from)) {
+            block(
+                    Kind.MASTER_UNREACHABLE,
+                    master + " is unreachable (" + outcome(from).message() + "); if it is dead, " + failover);
+        } else if (blockedWrites() != null) {
+            block(
+                    Kind.WRITES_BLOCKED,
+                    master + " is reachable, but " + blockedWrites() + "; to promote a replica anyway, " + failover);
+        } else if (!isMasterWritable() && view.containsKey(from)) {
+            block(Kind.MASTER_READ_ONLY, master + " is read-only; to promote a replica, " + failover);
+        }
+    }
+
+    /** While a failover runs, the stores name no master, so that applications cannot use even a writable one. */
+    private void checkMasterForFailover() {
+        boolean hasError = outcome(from).state() == Outcome.State.ERROR;
+        String error = "the master " + from + " responds with an error ("
+                + outcome(from).message() + ")";
+        boolean isWritable = isMasterWritable() || (hasError && probedMaster != null && probedMaster.writable());
+        if (isWritable && blockedWrites() == null && !cluster.isDemoting()) {
+            block(
+                    Kind.MASTER_REACHABLE,
+                    (hasError ? error : "the master " + from + " is reachable") + "; run heliograph switchover "
+                            + cluster.alias() + ", or shut the master down first");
+        } else if (hasError) {
+            block(Kind.POSSIBLE_DATA_LOSS, error + ", so that it cannot be fenced: shut it down first");
+        }
+    }
+
+    private boolean isMasterWritable() {
+        return view.containsKey(from) && at(from).writable();
+    }
+
+    // ---- the replicas
+
+    private void checkCandidate(HostPort to) {
+        if (to.equals(from)) {
+            block(Kind.INVALID_CANDIDATE, to + " is already the master");
+        } else if (!monitored.contains(to)) {
+            block(Kind.INVALID_CANDIDATE, to + " is not one of the monitored servers");
+        } else if (!statuses.containsKey(to)) {
+            block(Kind.PROBE_FAILED, describeFailure(to));
+        } else if (request.isForced()) {
+            ServerStatus status = status(to);
+            Stream.concat(status.replicationBlockers().stream(), status.promotionBlockers().stream())
+                    .forEach(reason -> block(Kind.REPLICATION_SETTINGS, to + " " + reason));
+        } else {
+            candidates.get(to).ifPresent(this::checkReplica);
+            statuses.forEach((other, its) -> {
+                if (ServerStatus.isOlder(its.version(), status(to).version())) {
+                    block(
+                            Kind.OLDER_VERSION,
+                            other + " runs an older version than " + to + ", and may fail to replicate from it");
+                }
+            });
+        }
+    }
+
+    private void checkReplica(Candidate replica) {
+        HostPort server = replica.server();
+        if (!statuses.containsKey(server)) {
+            block(Kind.PROBE_FAILED, describeFailure(server));
+        } else if (view.containsKey(server)) {
+            replica.blockers().forEach(each -> block(each.kind(), server + " " + each.message()));
+        }
+    }
+
+    /** Checks what every server that responds needs, whatever its role. */
+    private void checkServer(HostPort server, @Nullable HostPort to) {
+        ServerStatus status = status(server);
+        if (!view.containsKey(server) && !(request.isFailover() && server.equals(from))) {
+            block(
+                    Kind.IDENTITY_CHANGED,
+                    server + " has other data than before: to accept it, run heliograph acknowledge " + cluster.alias()
+                            + " --server " + server);
+        }
+        if (!server.equals(to)) {
+            status.replicationBlockers().forEach(reason -> block(Kind.REPLICATION_SETTINGS, server + " " + reason));
+        }
+        if (isSemiSync() && !status.supportsSemiSync()) {
+            block(Kind.MISSING_PLUGIN, server + " lacks the plugins for semi-synchronous replication");
+        }
+    }
+
+    // ---- data loss
+
+    /** A failover without {@code --force} keeps every transaction that a replica has, or may have. */
+    private void checkNothingIsLost(@Nullable HostPort to) {
+        Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
+        // the CLI names the best candidate, too, once the operator has confirmed it
+        boolean isBest = Objects.equals(to, bestCandidate());
+        for (HostPort server : monitored) {
+            if (!statuses.containsKey(server)) {
+                if (!server.equals(from)
+                        && !server.equals(to)
+                        && !cluster.acks().excluded().contains(server)) {
+                    block(
+                            Kind.POSSIBLE_DATA_LOSS,
+                            server + " is unreachable, and may have transactions that the other replicas lack");
+                }
+            } else if (to != null
+                    && view.containsKey(to)
+                    && view.containsKey(server)
+                    && !willHave(to, server)
+                    && (!isBest
+                            || view.keySet().stream()
+                                    .noneMatch(donor -> canPassOn(donor) && willHave(donor, server)))) {
+                blockers.add(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        server,
+                        server + " has transactions that " + to + " lacks"
+                                + (isBest ? ", and cannot pass them on" : ""),
+                        "heliograph failover " + cluster.alias() + " --candidate " + to + " --force"));
+            }
+        }
+    }
+
+    /** Whether a replica has the transactions of the other server, or is still receiving them from the master. */
+    private boolean willHave(HostPort replica, HostPort other) {
+        return Replicas.contains(at(replica), at(other))
+                || (view.containsKey(from)
+                        && at(replica).receiving()
+                        && from.equals(at(replica).source()));
+    }
+
+    /** Whether a failover can let its candidate replicate from this server. */
+    private boolean canPassOn(HostPort server) {
+        return !server.equals(from)
+                && view.containsKey(server)
+                && at(server).server().isPromotable()
+                && at(server).errant().isEmpty();
+    }
+
+    /** For a failover, how many transactions were seen on the master or a replica that the candidate has not received. */
+    public long lostTransactions() {
+        HostPort to = candidate;
+        if (to == null || !request.isFailover() || !view.containsKey(to)) {
+            return 0;
+        }
+        GtidSet seen = probedMaster == null
+                ? GtidSet.NONE
+                : probedMaster.history().written().executed();
+        for (ProbeResult other : view.values()) {
+            seen = seen.union(other.server().retrieved().subtract(other.errant()));
+        }
+        return seen.subtract(at(to).server().retrieved()).size();
+    }
+
+    private ProbeResult at(HostPort server) {
+        return Objects.requireNonNull(view.get(server));
+    }
+
+    // ---- the reparent
+
+    /** A master that is not writable may have restarted, which turns semi-sync off. */
+    private boolean isSemiSync() {
+        return status(from).isSemiSyncMaster()
+                || (!isMasterWritable() && statuses.values().stream().anyMatch(ServerStatus::isSemiSyncReplica));
+    }
+
+    private Reparent reparent(HostPort to) {
+        return Reparent.of(
+                request.kind(),
+                from,
+                request.isFailover() && request.candidate() == null ? from : to,
+                new Reparent.Baseline(
+                        semiSync(to),
+                        request.isFailover() ? List.copyOf(view.keySet()) : List.of(),
+                        Replicas.stopped(cluster, view),
+                        ""),
+                request.reason());
+    }
+
+    private SemiSync semiSync(HostPort to) {
+        Reparent last = cluster.reparentOrNull();
+        if (last != null && (cluster.isDemoting() || last.phase() == Reparent.Phase.PROMOTING)) {
+            return last.semiSync(); // it has turned semi-sync off on the replicas
+        }
+        if (cluster.policy().isAutomatic()) {
+            return cluster.semiSync();
+        }
+        if (!isSemiSync()) {
+            return SemiSync.NONE;
+        }
+        ServerStatus master = status(from);
+        ServerStatus settings = master.isSemiSyncMaster() ? master : statuses.getOrDefault(to, master);
+        return new SemiSync(
+                monitored.stream()
+                        .filter(server -> server.equals(from) || status(server).isSemiSyncReplica())
+                        .toList(),
+                settings.requiredAcks(),
+                settings.semiSyncTimeoutMillis());
+    }
+
+    private Outcome<ServerStatus> outcome(HostPort server) {
+        return outcomes.apply(server);
+    }
+
+    private ServerStatus status(HostPort server) {
+        return statuses.getOrDefault(server, ServerStatus.UNKNOWN);
+    }
+
+    private String describeFailure(HostPort server) {
+        return "the probe of " + server + " failed: " + outcome(server).message();
+    }
+}

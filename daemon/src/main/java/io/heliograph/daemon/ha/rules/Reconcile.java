@@ -1,0 +1,128 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.AckState;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Keeps a cluster ready for an automatic failover while its master is healthy: maintains the set of semi-sync replicas, and repoints
+ * the replicas of a dead intermediate master.
+ *
+ * <p>A replica in maintenance leaves the semi-sync set in three steps: its ACKs stop, the remaining replicas receive all that it has
+ * acknowledged, and the log excludes it. It returns in the opposite order. So the log's set always includes every server that can hold the
+ * only copy of an acknowledged write.
+ */
+public final class Reconcile {
+
+    private Reconcile() {}
+
+    /**
+     * Returns the operations that are due.
+     *
+     * @param isDead whether the replicas of this intermediate master are to be repointed
+     * @param millis the wall clock, for maintenance
+     */
+    public static List<Action.Run> repairs(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Predicate<HostPort> isDead, long millis) {
+        HostPort master = cluster.master().address();
+        boolean isHealthy = view.containsKey(master) && view.get(master).writable();
+        List<Action.Run> repairs = new ArrayList<>();
+        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+            ProbeResult at = view.get(server);
+            if (at == null || !at.isReachable() || at.source() == null || server.equals(master) || !isHealthy) {
+                continue;
+            }
+            boolean isSemiSync = cluster.semiSync().servers().contains(server);
+            boolean isLeaving = isLeaving(cluster, view, server, millis);
+            boolean isStarted = Replicas.isReceiverStarted(at);
+            boolean sendsAcks = at.server().isSemiSyncReplica();
+            if (!master.equals(at.source())) {
+                if (cluster.policy().isAutomatic() && isStarted && !at.isConnected() && isDead.test(at.source())) {
+                    repairs.add(new Action.Run(
+                            server, new Operation.Repoint(master, at.errant(), isSemiSync && !isLeaving, true)));
+                }
+            } else if (isSemiSync && isLeaving && Replicas.isApplierRunning(at) && (sendsAcks || !isStarted)) {
+                repairs.add(new Action.Run(
+                        server, sendsAcks ? new Operation.StopReceiver() : new Operation.StartReplication(false)));
+            } else if (isSemiSync && !isLeaving && isStarted && !sendsAcks) {
+                // a restart turns the ACKs off, because it can lose acknowledged transactions with the relay log
+                repairs.add(new Action.Run(server, new Operation.StartReplication(true)));
+            }
+        }
+        return repairs;
+    }
+
+    /** Returns what the log should say about the semi-sync replicas of a cluster with automatic failover. */
+    public static AckState ackState(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Evidence evidence, long millis) {
+        Map<HostPort, String> verified = new HashMap<>(cluster.acks().verifiedRuns());
+        Set<HostPort> excluded = new HashSet<>(cluster.acks().excluded());
+        List<HostPort> servers = cluster.policy().semiSync().servers();
+        verified.keySet().retainAll(servers);
+        for (HostPort server : servers) {
+            ProbeResult at = view.get(server);
+            if (at == null || !at.isReachable()) {
+                continue;
+            }
+            ServerStatus status = at.server();
+            Optional<GtidSet> checkpoint = evidence.checkpoint(cluster, server, status);
+            if (server.equals(cluster.master().address())
+                    ? at.writable()
+                    : !Replicas.isVerified(cluster, server, at)
+                            && checkpoint.filter(status.retrieved()::contains).isPresent()) {
+                verified.put(server, status.run());
+            }
+            boolean isHalfStopped = Replicas.isApplierRunning(at) && !Replicas.isReceiverStarted(at);
+            if (status.isSemiSyncReplica() || !isLeaving(cluster, view, server, millis)) {
+                excluded.remove(server);
+            } else if (!isHalfStopped
+                    && checkpoint
+                            .filter(gtids -> remaining(cluster, view, server, millis)
+                                            .filter(other ->
+                                                    other.server().retrieved().contains(gtids))
+                                            .count()
+                                    >= cluster.semiSync().requiredAcks())
+                            .isPresent()) {
+                excluded.add(server);
+            }
+        }
+        return new AckState(verified, List.copyOf(excluded));
+    }
+
+    /** Whether a semi-sync replica is in maintenance, and the master can commit without it. */
+    static boolean isLeaving(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+        return cluster.policy().isAutomatic()
+                && !server.equals(cluster.master().address())
+                && cluster.isInMaintenance(server, millis)
+                && canSpare(cluster, view, server, millis);
+    }
+
+    static boolean canSpare(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+        return remaining(cluster, view, server, millis).count()
+                >= Math.max(1, cluster.semiSync().requiredAcks());
+    }
+
+    /** The other replicas that send ACKs, and are not in maintenance. A lost connection does not count: the master may be dead. */
+    private static Stream<ProbeResult> remaining(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+        return cluster.semiSync().servers().stream()
+                .filter(other -> !other.equals(server) && !cluster.isInMaintenance(other, millis))
+                .flatMap(other -> Stream.ofNullable(view.get(other)))
+                .filter(at -> cluster.master().address().equals(at.source())
+                        && Replicas.isReceiverStarted(at)
+                        && at.server().isSemiSyncReplica());
+    }
+}

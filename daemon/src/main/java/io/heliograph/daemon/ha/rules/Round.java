@@ -1,0 +1,118 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The input of the rules for one round of a running reparent. Every action is idempotent, and the phase is in the log, so that a new leader
+ * resumes where the previous one stopped.
+ *
+ * @param sample the reachable servers, each read on the connection that holds its lock
+ * @param loss what is known about the last writes of the old master
+ */
+public record Round(
+        RegisteredCluster cluster, Sample<Map<HostPort, ProbeResult>> sample, Attempt attempt, DataLoss loss, Now now) {
+
+    /** Returns the actions that are due. */
+    public List<Action> next() {
+        if (!cluster.isDemoting()) {
+            return new Promotion(this).next();
+        }
+        return reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next();
+    }
+
+    /** Returns the actions of the first phase that has any. */
+    @SafeVarargs
+    static List<Action> firstOf(Supplier<List<Action>>... phases) {
+        for (Supplier<List<Action>> phase : phases) {
+            List<Action> actions = phase.get();
+            if (!actions.isEmpty()) {
+                return actions;
+            }
+        }
+        return List.of();
+    }
+
+    static List<Action> run(HostPort server, Operation<?> operation) {
+        return List.of(new Action.Run(server, operation));
+    }
+
+    /**
+     * @param text continues a sentence whose subject is the server
+     */
+    static List<Action> await(HostPort server, String text, String command) {
+        return List.of(new Action.Wait(new Blocker(Blocker.Kind.WAITING, server, server + " " + text, command)));
+    }
+
+    Reparent reparent() {
+        return Objects.requireNonNull(cluster.reparentOrNull());
+    }
+
+    Map<HostPort, ProbeResult> view() {
+        return sample.value();
+    }
+
+    List<HostPort> servers() {
+        return cluster.monitoring().orElseThrow().servers();
+    }
+
+    boolean isReachable(HostPort server) {
+        return view().containsKey(server);
+    }
+
+    /** The server must be reachable. */
+    ProbeResult at(HostPort server) {
+        return Objects.requireNonNull(view().get(server));
+    }
+
+    boolean hasTakenLongerThan(Duration duration) {
+        return attempt.elapsed(now.monotonic()).compareTo(duration) > 0;
+    }
+
+    Step step(Step.Type type, String text) {
+        return new Step(now.millis(), type, text);
+    }
+
+    List<Action> rollBack(String cause) {
+        return List.of(
+                new Action.Publish(reparent().from(), "aborted: " + cause, List.of(step(Step.Type.ABORTED, cause))));
+    }
+
+    /**
+     * Whether a server can stay below its intermediate master. A semi-sync replica never does: it must replicate from the master.
+     *
+     * @param isDonor servers that a failover lets its candidate replicate from for a moment
+     */
+    boolean mayStayBelow(HostPort server, Predicate<HostPort> isDonor) {
+        HostPort source = at(server).source();
+        Reparent reparent = reparent();
+        if (source == null
+                || source.equals(cluster.master().address())
+                || source.equals(reparent.from())
+                || source.equals(reparent.earlierMaster())
+                || isDonor.test(source)
+                || reparent.semiSync().servers().contains(server)) {
+            return false;
+        }
+        return isReachable(source)
+                ? !at(source).writable() && at(source).source() != null
+                // it has missed this round, but is alive, and may be busy being repointed
+                : !cluster.isDemoting()
+                        && !hasTakenLongerThan(Attempt.TIMEOUT)
+                        && at(server).receiving()
+                        && servers().contains(source);
+    }
+}

@@ -1,0 +1,97 @@
+package io.heliograph.daemon.ha.runtime;
+
+import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.net.HostPort;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The admin connections through which the controller changes MySQL and MariaDB servers: one for each cluster and server, holding that
+ * server's lock.
+ *
+ * <p><b>Threads:</b> any. No method throws; all but {@link #release} and {@link #close} block.
+ */
+public final class AdminConnections implements AutoCloseable {
+
+    private static final String NO_LOGIN = "this node has no MySQL login; set topology.mysql in its configuration";
+
+    private final @Nullable DatabaseProbe probe;
+    private final Function<String, @Nullable ReplicationLogin> replication;
+    private final Map<String, Map<HostPort, MySqlAdmin>> clusters = new ConcurrentHashMap<>();
+
+    /**
+     * @param probe null if this node has no login for MySQL
+     * @param replication the replication user for a cluster's alias; null for none
+     */
+    public AdminConnections(@Nullable DatabaseProbe probe, Function<String, @Nullable ReplicationLogin> replication) {
+        this.probe = probe;
+        this.replication = replication;
+    }
+
+    /** Carries out {@link Call.ReadLocked}. */
+    public Outcome<ServerStatus> readLocked(String alias, HostPort server) {
+        DatabaseProbe open = probe;
+        if (open == null) {
+            return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
+        }
+        MySqlAdmin admin = clusters.computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
+                .computeIfAbsent(server, unused -> new MySqlAdmin(server, open, true, () -> replication.apply(alias)));
+        Outcome<ServerStatus> status = outcomeOf(admin::status);
+        if (admin != connections(alias).get(server)) {
+            admin.close(); // released meanwhile
+        }
+        return status;
+    }
+
+    /** Carries out {@link Call.Execute}. */
+    public <T> Outcome<T> execute(String alias, HostPort server, Operation<T> operation, BooleanSupplier guard) {
+        MySqlAdmin admin = connections(alias).get(server);
+        return admin == null
+                ? Outcome.failed(Outcome.State.NOT_SENT, "this node does not hold the server's lock")
+                : outcomeOf(() -> admin.execute(operation, guard, source -> lastStatus(alias, source)));
+    }
+
+    private ServerStatus lastStatus(String alias, HostPort server) {
+        MySqlAdmin admin = connections(alias).get(server);
+        return admin == null ? ServerStatus.UNKNOWN : admin.last();
+    }
+
+    private Map<HostPort, MySqlAdmin> connections(String alias) {
+        return clusters.getOrDefault(alias, Map.of());
+    }
+
+    /** Carries out {@link Call.ReadDisabledEvents}, on a connection of its own. */
+    public Outcome<Set<String>> disabledEvents(HostPort server) {
+        if (probe == null) {
+            return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
+        }
+        try (MySqlAdmin admin = new MySqlAdmin(server, probe, false, () -> null)) {
+            return outcomeOf(admin::disabledEvents);
+        }
+    }
+
+    /** Closes a cluster's connections, which ends their operations and releases their locks. */
+    public void release(String alias) {
+        Map<HostPort, MySqlAdmin> released = clusters.remove(alias);
+        if (released != null) {
+            released.values().forEach(MySqlAdmin::close);
+        }
+    }
+
+    @Override
+    public void close() {
+        clusters.keySet().forEach(this::release);
+    }
+}

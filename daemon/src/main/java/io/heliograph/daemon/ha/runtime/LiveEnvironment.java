@@ -1,0 +1,342 @@
+package io.heliograph.daemon.ha.runtime;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.RoleProbe;
+import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.daemon.ha.control.Controller;
+import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.control.Event;
+import io.heliograph.daemon.ha.control.Query;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import io.heliograph.raft.GroupMember;
+import io.heliograph.raft.RaftStatus;
+import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Performs the controller's effects on real servers, the Raft log and the other nodes.
+ *
+ * <p>Threads: effects arrive on the {@link EventLoop}, and never block it. Probes, queries and commits hold no thread while they wait.
+ * Statements and hooks run on bounded pools, which are empty when idle.
+ */
+final class LiveEnvironment implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Controller.class);
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration FENCE_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
+
+    private final ReplicatedLog log;
+    private final Supplier<ReplicatedState> state;
+    private final WriteService writes;
+    private final Topology.Settings settings;
+    private final Function<RegisteredCluster, List<String>> undelivered;
+    private final AdminConnections admins;
+    private final PreFailoverHook hook;
+    private final EventLoop loop;
+    private final GroupQuery<Set<String>, Report> reportQuery;
+    private final GroupQuery<Query.Fence, String> fenceQuery;
+
+    private final Map<String, ClusterStatus> statuses = new ConcurrentHashMap<>();
+    /** The probe that has resolved each server's host name. */
+    private final Map<HostPort, DatabaseProbe> probedBy = new ConcurrentHashMap<>();
+    /** Servers that did not respond to their last probe. */
+    private final Set<HostPort> unreachable = ConcurrentHashMap.newKeySet();
+    /** A token for each cluster with admin connections, replaced after {@link Effect.Release}. */
+    private final Map<String, Object> sessions = new ConcurrentHashMap<>();
+
+    private final ExecutorService statementThreads = pool("admin", 128);
+    /** For {@link #unreachable} servers, whose timeouts must not delay the statements for other servers. */
+    private final ExecutorService timeoutThreads = pool("admin-unreachable", 64);
+
+    private final ExecutorService hookThreads = pool("hook", 64);
+    private final ExecutorService commitThreads = pool("commit", 4);
+
+    /**
+     * @param undelivered the stores of this node that do not have a cluster's newest keys
+     */
+    LiveEnvironment(
+            ReplicatedLog log,
+            Supplier<ReplicatedState> state,
+            WriteService writes,
+            Topology.Settings settings,
+            Function<RegisteredCluster, List<String>> undelivered) {
+        this.log = log;
+        this.state = state;
+        this.writes = writes;
+        this.settings = settings;
+        this.undelivered = undelivered;
+        this.admins = new AdminConnections(settings.probes().get(Monitoring.Kind.MYSQL), settings.replication());
+        this.hook = new PreFailoverHook(settings.preFailoverHook());
+        Controller controller = new Controller(
+                state,
+                new Controller.Settings(
+                        Set.copyOf(settings.probes().keySet()),
+                        settings.replicaInterval(),
+                        settings.blankAfter(),
+                        settings.preFailoverHook() != null,
+                        this::isSameHost));
+        this.loop = new EventLoop(controller, this::perform, this::leadership);
+        this.reportQuery = new GroupQuery<>(
+                log,
+                "observations",
+                new GroupQuery.Type<>() {},
+                new GroupQuery.Type<>() {},
+                aliases -> CompletableFuture.completedFuture(loop.ask(new Query.OwnReport(aliases))));
+        this.fenceQuery = new GroupQuery<>(
+                log,
+                "fence",
+                new GroupQuery.Type<>() {},
+                new GroupQuery.Type<>() {},
+                fence -> CompletableFuture.completedFuture(fenceLocally(fence)));
+        settings.probes()
+                .values()
+                .forEach(probe -> probe.onConnectionLost(server -> loop.post(new Event.ConnectionLost(server))));
+    }
+
+    /** A pool that starts a thread only if none is idle, and queues tasks only if it cannot start one. */
+    static ExecutorService pool(String name, int maxThreads) {
+        LinkedTransferQueue<Runnable> queue = new LinkedTransferQueue<>() {
+            @Override
+            public boolean offer(Runnable task) {
+                return tryTransfer(task);
+            }
+        };
+        return new ThreadPoolExecutor(
+                0, maxThreads, 10, TimeUnit.SECONDS, queue, new DefaultThreadFactory(name, true), (task, pool) -> {
+                    if (pool.isShutdown()) {
+                        throw new RejectedExecutionException("this node is shutting down");
+                    }
+                    queue.put(task);
+                });
+    }
+
+    EventLoop loop() {
+        return loop;
+    }
+
+    /** The last status of each monitored cluster, by alias; a live view. */
+    Map<String, ClusterStatus> statuses() {
+        return statuses;
+    }
+
+    private Event.LeadershipChanged leadership() {
+        long voters = log.members().stream().filter(GroupMember::voting).count();
+        return new Event.LeadershipChanged(leaderTerm(), Math.toIntExact(voters));
+    }
+
+    private long leaderTerm() {
+        RaftStatus status = log.status();
+        return status.isLeader() ? status.term() : 0;
+    }
+
+    private boolean isSameHost(HostPort server, String name) {
+        // the preflight checks name MySQL servers that are not monitored yet
+        DatabaseProbe probe = probedBy.getOrDefault(server, settings.probes().get(Monitoring.Kind.MYSQL));
+        return probe == null ? server.host().equals(name) : probe.isSameHost(server, name);
+    }
+
+    private void perform(Effect effect) {
+        if (effect instanceof Effect.Start start) {
+            start(start.id(), start.call());
+        } else if (effect instanceof Effect.Show show) {
+            statuses.compute(show.alias(), (alias, before) -> show.status());
+        } else if (effect instanceof Effect.Log line) {
+            LOG.atLevel(line.level()).log("{}", line.message());
+        } else if (effect instanceof Effect.Release release) {
+            sessions.remove(release.alias());
+            admins.release(release.alias());
+        } else if (effect instanceof Effect.Disconnect disconnect) {
+            HostPort server = disconnect.server();
+            probedBy.remove(server);
+            unreachable.remove(server);
+            settings.probes().values().forEach(probe -> probe.forget(server.host(), server.port()));
+        } else if (effect instanceof Effect.TransferLeadership) {
+            transferLeadership();
+        }
+    }
+
+    private void start(long id, Call<?> call) {
+        if (call instanceof Call.Probe probe) {
+            complete(id, () -> probe(probe), RoleProbe::outcomeOf);
+        } else if (call instanceof Call.AskPeers ask) {
+            complete(id, () -> reportsOfVoters(ask.aliases()), failure -> List.of());
+        } else if (call instanceof Call.FencePeers fence) {
+            complete(id, () -> fence(new Query.Fence(fence.alias(), fence.reparentId())), Throwable::toString);
+        } else if (call instanceof Call.Barrier) {
+            complete(id, this::barrier, failure -> false);
+        } else if (call instanceof Call.Commit commit) {
+            complete(id, () -> commit(commit.command()), failure -> {
+                LOG.warn("Cannot commit {}; retrying: {}", commit.command().type(), failure.toString());
+                return false;
+            });
+        } else if (call instanceof Call.RunHook run) {
+            complete(
+                    id,
+                    () -> CompletableFuture.supplyAsync(() -> hook.run(run.alias(), run.master()), hookThreads),
+                    Throwable::toString);
+        } else if (call instanceof Call.ReadLocked read) {
+            Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
+            // a read that has waited in the queue must not take a lock that the controller has released since
+            onServer(
+                    id,
+                    read.server(),
+                    () -> session.equals(sessions.get(read.alias()))
+                            ? admins.readLocked(read.alias(), read.server())
+                            : Outcome.failed(Outcome.State.NOT_SENT, "the connection was released"));
+        } else if (call instanceof Call.Execute<?> execute) {
+            BooleanSupplier guard = () -> execute.guard().holds(state.get(), execute.alias(), leaderTerm());
+            onServer(
+                    id,
+                    execute.server(),
+                    () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
+        } else {
+            HostPort server = ((Call.ReadDisabledEvents) call).server();
+            onServer(id, server, () -> admins.disabledEvents(server));
+        }
+    }
+
+    /** Starts a call, and posts its one {@link Event.Completed}, also if it throws. */
+    private <R> void complete(long id, Supplier<CompletableFuture<R>> call, Function<Throwable, R> onFailure) {
+        Moment sent = EventLoop.moment();
+        CompletableFuture.completedFuture(call)
+                .thenCompose(Supplier::get)
+                .exceptionally(onFailure)
+                .thenAccept(
+                        result -> loop.post(new Event.Completed(id, new Sample<>(result, sent, EventLoop.moment()))));
+    }
+
+    private void onServer(long id, HostPort server, Supplier<Outcome<?>> request) {
+        ExecutorService threads = unreachable.contains(server) ? timeoutThreads : statementThreads;
+        complete(
+                id,
+                () -> CompletableFuture.supplyAsync(request, threads),
+                failure -> Outcome.failed(Outcome.State.NOT_SENT, failure.toString()));
+    }
+
+    private CompletableFuture<Outcome<ServerStatus>> probe(Call.Probe call) {
+        HostPort server = call.server();
+        DatabaseProbe probe = Objects.requireNonNull(settings.probes().get(call.kind()));
+        probedBy.put(server, probe);
+        return probe.probe(server.host(), server.port(), call.maxConnectionAge())
+                .thenApply(Outcome::ok)
+                .exceptionally(RoleProbe::outcomeOf)
+                .whenComplete((outcome, never) -> {
+                    if (outcome.state() == Outcome.State.UNREACHABLE && probedBy.containsKey(server)) {
+                        unreachable.add(server);
+                    } else {
+                        unreachable.remove(server);
+                    }
+                });
+    }
+
+    private CompletableFuture<Boolean> barrier() {
+        long term = leaderTerm();
+        return term == 0
+                ? CompletableFuture.completedFuture(false)
+                : log.barrier(BARRIER_TIMEOUT).thenApply(index -> leaderTerm() == term);
+    }
+
+    private CompletableFuture<Boolean> commit(Command command) {
+        return writes.commit(command, commitThreads)
+                .thenApply(outcome -> outcome instanceof WriteOutcome.Committed done && done.changed());
+    }
+
+    /** Does not wait for a node that did not respond last time, because a node that is down must not delay a decision. */
+    private CompletableFuture<List<Report>> reportsOfVoters(Set<String> aliases) {
+        Moment sent = EventLoop.moment();
+        return reportQuery.broadcastToResponsive(aliases, REPORT_TIMEOUT).thenApply(answers -> {
+            Map<GroupMember, Report> reports = aged(answers, sent);
+            reports.keySet().removeIf(member -> !member.voting());
+            return List.copyOf(reports.values());
+        });
+    }
+
+    /** See {@link Topology#reportsOfAll}. */
+    CompletableFuture<Map<GroupMember, Report>> reportsOfAll(Set<String> aliases) {
+        Moment sent = EventLoop.moment();
+        return reportQuery.broadcast(aliases, REPORT_TIMEOUT).thenApply(answers -> aged(answers, sent));
+    }
+
+    private static Map<GroupMember, Report> aged(Map<GroupMember, Optional<Report>> answers, Moment sent) {
+        long millis = EventLoop.moment().since(sent).toMillis();
+        Map<GroupMember, Report> reports = new LinkedHashMap<>();
+        answers.forEach((member, answer) -> answer.ifPresent(report -> reports.put(member, report.olderBy(millis))));
+        return reports;
+    }
+
+    private CompletableFuture<String> fence(Query.Fence fence) {
+        return fenceQuery.broadcastToResponsive(fence, FENCE_TIMEOUT).thenApply(answers -> answers.values().stream()
+                .flatMap(Optional::stream)
+                .filter(pending -> !pending.isEmpty())
+                .findFirst()
+                .orElse(""));
+    }
+
+    /** Each node fences its own data centre: the master, if the node reaches it, and the master's keys in the node's stores. */
+    private String fenceLocally(Query.Fence fence) {
+        String self = log.status().self();
+        String pending = loop.ask(fence);
+        if (!pending.isEmpty()) {
+            return pending + " (node " + self + ")";
+        }
+        return state.get()
+                .clusters()
+                .get(fence.alias())
+                .flatMap(cluster -> undelivered.apply(cluster).stream()
+                        .findFirst()
+                        .map(store -> "the store " + store + " of " + self + " still names "
+                                + cluster.master().address()))
+                .orElse("");
+    }
+
+    /** To a voter that has a login: two without one would pass it back and forth. */
+    private void transferLeadership() {
+        reportsOfAll(Set.of()).thenAccept(reports -> reports.entrySet().stream()
+                .filter(each ->
+                        each.getKey().voting() && each.getValue().kinds().contains(Monitoring.Kind.MYSQL))
+                .findFirst()
+                .ifPresent(able -> log.transferLeadership(able.getKey().id(), TRANSFER_TIMEOUT)));
+    }
+
+    @Override
+    public void close() {
+        loop.close();
+        List.of(statementThreads, timeoutThreads, hookThreads, commitThreads).forEach(ExecutorService::shutdownNow);
+        admins.close();
+        settings.probes().values().forEach(DatabaseProbe::close);
+    }
+}

@@ -1,0 +1,65 @@
+package io.heliograph.daemon.ha.runtime;
+
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Connections to the servers of one cluster for the preflight checks, and the status of each when the checks began. They take no lock. */
+final class PreflightServers implements AutoCloseable {
+
+    /** A new connection needs several round trips to log in. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private final Map<HostPort, MySqlAdmin> connections = new HashMap<>();
+    private final Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> outcomes = new HashMap<>();
+    private final Map<HostPort, ServerStatus> statuses = new LinkedHashMap<>();
+
+    /** Probes the servers in parallel, and waits for them. */
+    PreflightServers(List<HostPort> servers, Function<HostPort, MySqlAdmin> connect, Executor threads) {
+        for (HostPort server : servers) {
+            MySqlAdmin admin = connect.apply(server);
+            connections.put(server, admin);
+            outcomes.put(
+                    server,
+                    CompletableFuture.supplyAsync(() -> MySqlAdmin.Request.outcomeOf(admin::status), threads)
+                            .completeOnTimeout(
+                                    Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
+                                    TIMEOUT.toMillis(),
+                                    TimeUnit.MILLISECONDS));
+        }
+        servers.forEach(server -> outcome(server).result().ifPresent(status -> statuses.put(server, status)));
+    }
+
+    MySqlAdmin get(HostPort server) {
+        return Objects.requireNonNull(connections.get(server));
+    }
+
+    Outcome<ServerStatus> outcome(HostPort server) {
+        return Objects.requireNonNull(outcomes.get(server)).join();
+    }
+
+    /** The servers that responded, in the order of the cluster. */
+    Map<HostPort, ServerStatus> statuses() {
+        return statuses;
+    }
+
+    String describeFailure(HostPort server) {
+        return "the probe of " + server + " failed: " + outcome(server).message();
+    }
+
+    @Override
+    public void close() {
+        connections.values().forEach(MySqlAdmin::close);
+    }
+}

@@ -1,0 +1,191 @@
+package io.heliograph.daemon.ha.runtime;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.control.Query;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.StateMachine;
+import io.heliograph.net.HostPort;
+import io.heliograph.raft.GroupMember;
+import io.heliograph.raft.ReplicatedLog;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's running {@link Controller}, as the API, the metrics and the notifications see it.
+ *
+ * <p>Threads: any. {@link #status} and {@link #conditions} never block. The methods that query the controller wait for its event loop,
+ * usually for less than a millisecond, and throw {@link CompletionException} if it is closed or does not reply within ten seconds.
+ */
+public final class Topology implements AutoCloseable {
+
+    /**
+     * @param probes connections to database servers by type; this node does not probe clusters of other types
+     * @param replication the replication user for a cluster's alias; null for none
+     * @param replicaInterval between two probes of a replica
+     * @param blankAfter the keys of a dead master are blanked after this time; zero for never
+     * @param preFailoverHook null for none
+     */
+    public record Settings(
+            Map<Monitoring.Kind, DatabaseProbe> probes,
+            Function<String, @Nullable ReplicationLogin> replication,
+            Duration replicaInterval,
+            Duration blankAfter,
+            @Nullable Path preFailoverHook) {}
+
+    private final ReplicatedLog log;
+    private final StateMachine machine;
+    private final Settings settings;
+    private final NamedServers named;
+    private final LiveEnvironment environment;
+    private final EventLoop loop;
+    private final ExecutorService preflightThreads = LiveEnvironment.pool("preflight", 64);
+
+    /**
+     * @param undelivered the stores of this node that do not have a cluster's newest keys
+     */
+    public Topology(
+            ReplicatedLog log,
+            StateMachine machine,
+            WriteService writes,
+            Settings settings,
+            NamedServers named,
+            Function<RegisteredCluster, List<String>> undelivered) {
+        this.log = log;
+        this.machine = machine;
+        this.settings = settings;
+        this.named = named;
+        this.environment = new LiveEnvironment(log, machine::state, writes, settings, undelivered);
+        this.loop = environment.loop();
+    }
+
+    /** Starts to monitor the clusters. */
+    public void start() {
+        machine.onChange(loop::wake);
+        log.onLeadershipChange(loop::wake);
+        loop.wake();
+    }
+
+    /** The status of a cluster; empty if it is not monitored. */
+    public Optional<ClusterStatus> status(String alias) {
+        return machine.state()
+                .clusters()
+                .get(alias)
+                .flatMap(RegisteredCluster::monitoring)
+                .map(monitoring -> environment.statuses().getOrDefault(alias, ClusterStatus.INITIAL));
+    }
+
+    /** The status of each monitored cluster that has been evaluated, by alias. */
+    public Map<String, ClusterStatus> statuses() {
+        return Collections.unmodifiableMap(environment.statuses());
+    }
+
+    /** The monitored clusters that have a condition, by alias. */
+    public Map<String, ClusterStatus> conditions() {
+        Map<String, ClusterStatus> conditions = new HashMap<>(environment.statuses());
+        conditions.values().removeIf(status -> status.condition() == Condition.NONE);
+        return conditions;
+    }
+
+    /** Types of database that this node has a login for. */
+    public Set<Monitoring.Kind> kinds() {
+        return settings.probes().keySet();
+    }
+
+    public NamedServers named() {
+        return named;
+    }
+
+    public ReparentPlanner planner() {
+        return new ReparentPlanner(this, settings, machine::state, preflightThreads);
+    }
+
+    /** See {@link Query.Assess}. */
+    public Optional<Readiness> assess(String alias) {
+        return loop.ask(new Query.Assess(alias));
+    }
+
+    /** See {@link Query.Probes}. */
+    public Map<HostPort, ProbeResult> report(String alias) {
+        return loop.ask(new Query.Probes(alias));
+    }
+
+    /** See {@link Query.Canonical}. */
+    public HostPort canonical(String alias, HostPort address) {
+        return loop.ask(new Query.Canonical(alias, address));
+    }
+
+    /** See {@link Query.Names}. */
+    ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
+        return loop.ask(new Query.Names(cluster, statuses));
+    }
+
+    /** A hook has reported that another tool promoted this server. The report expires after {@link Controller#HOOK_VALIDITY}. */
+    public void reportPromotion(String alias, HostPort master) {
+        loop.ask(new Query.Promotion(alias, master));
+    }
+
+    /** The reports of all members that respond within a second, for display. Never fails. */
+    public CompletableFuture<Map<GroupMember, Report>> reportsOfAll(Set<String> aliases) {
+        return environment.reportsOfAll(aliases);
+    }
+
+    /**
+     * Finds the servers of a cluster. Never fails.
+     *
+     * @param kind one of {@link #kinds}
+     * @param from follows replication from these, in both directions
+     * @param monitored others that belong to the cluster in any case
+     * @param allowed others that may be probed if a discovered server reports them
+     */
+    public CompletableFuture<ServerSearch.Result> find(
+            Monitoring.Kind kind, List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
+        return new ServerSearch(Objects.requireNonNull(settings.probes().get(kind))).run(from, monitored, allowed);
+    }
+
+    /**
+     * The candidates for promotion, evaluated on the merged probe results of these nodes.
+     *
+     * @param reports one for each node
+     */
+    public static Candidates candidates(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
+        List<Map<HostPort, ProbeResult>> some =
+                reports.stream().filter(report -> !report.isEmpty()).toList();
+        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
+        return Candidates.of(
+                cluster,
+                ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
+                        .map(ClusterView::withAliases)
+                        .orElse(Map.of()),
+                System.currentTimeMillis());
+    }
+
+    @Override
+    public void close() {
+        preflightThreads.shutdownNow();
+        environment.close();
+    }
+}

@@ -1,0 +1,109 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.RouteAccess;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code POST /v1/clusters/{alias}/abort}: ends a switchover or failover, and reports the state in which that leaves the servers. */
+public record AbortApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+
+    public void addTo(Router router) {
+        router.addSlow(
+                "POST",
+                "/v1/clusters/{alias}/abort",
+                RouteAccess.WRITE,
+                request -> CompletableFuture.completedFuture(abort(request)));
+    }
+
+    private ApiResponse abort(ApiRequest request) {
+        String alias = request.path("alias");
+        node.catchUp();
+        ClustersApi.requireMonitored(node, alias, null);
+        RegisteredCluster before = node.cluster(alias);
+        WriteOutcome outcome = writes.commit(
+                request, () -> service.abortReparent(alias, request.caller().nameInHistory()));
+        if (!(outcome instanceof WriteOutcome.Committed committed)) {
+            return writes.render(outcome);
+        }
+        RegisteredCluster after = node.cluster(alias);
+        Reparent reparent = after.reparentOrNull();
+        if (committed.changed() && reparent != null) {
+            // a switchover rolls back
+            ReparentApi.awaitPromotion(node.machine()::state, alias, reparent.id())
+                    .join();
+        }
+        RegisteredCluster cluster = node.cluster(alias);
+        Map<HostPort, ProbeResult> probes = probe(cluster);
+        boolean isBlank = node.machine().state().isBlank(cluster);
+        long cooldownUntil = after.restrictions().cooldownUntil();
+        ObjectNode json = Json.object()
+                .put("alias", alias)
+                .put("aborted", committed.changed())
+                .put("master", cluster.master().address().toString())
+                .put("blank", isBlank)
+                .put("cooldownBegan", cooldownUntil > before.restrictions().cooldownUntil())
+                .put("cooldownUntil", ClusterJson.deadline(cooldownUntil))
+                .put("nextStep", nextStep(cluster, isBlank, probes))
+                .set("servers", TopologyApi.probed(probes));
+        return ApiResponse.json(200, ClusterJson.addOperation(cluster, json));
+    }
+
+    /** Empty if this node has no login. */
+    private Map<HostPort, ProbeResult> probe(RegisteredCluster cluster) {
+        Monitoring monitoring = cluster.monitoringOrNull();
+        return monitoring == null || !topology.kinds().contains(monitoring.kind())
+                ? Map.of()
+                : topology.find(monitoring.kind(), List.of(), monitoring.servers(), List.of())
+                        .join()
+                        .servers();
+    }
+
+    private static String nextStep(RegisteredCluster cluster, boolean isBlank, Map<HostPort, ProbeResult> probes) {
+        String alias = cluster.alias();
+        HostPort master = cluster.master().address();
+        ProbeResult probe = probes.get(master);
+        List<HostPort> writable = probes.entrySet().stream()
+                .filter(each -> each.getValue().writable())
+                .map(Map.Entry::getKey)
+                .toList();
+        if (ReparentApi.isPending(cluster.reparentOrNull())) {
+            return "the leader is still making " + master + " writable; to stop that too, run heliograph abort " + alias
+                    + " again";
+        } else if (probe == null) {
+            return "this node has not probed the master; run heliograph cluster show " + alias;
+        } else if (writable.size() > 1) {
+            return "several servers are writable; make all but one read-only, then run heliograph cluster show "
+                    + alias;
+        } else if (writable.size() == 1 && (isBlank || !probe.writable())) {
+            return "if " + writable.get(0) + " is to be the master, run heliograph publish " + alias + " "
+                    + writable.get(0);
+        } else if (probe.writable()) {
+            return master + " accepts writes; repoint and start any replica that does not replicate from it";
+        } else if (probe.source() != null) {
+            return master + " is published, but is still a replica; when it has applied its relay log, run "
+                    + Condition.mysql(master, "stop replica; reset replica all; set global read_only = 0");
+        }
+        return probe.isReachable()
+                ? "no server accepts writes; to keep the master, run "
+                        + Condition.MASTER_READ_ONLY.command(alias, master)
+                : "no reachable server accepts writes; start " + master
+                        + ", or make sure that it is down and run heliograph failover " + alias;
+    }
+}

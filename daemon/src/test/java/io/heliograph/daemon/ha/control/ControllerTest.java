@@ -1,0 +1,132 @@
+package io.heliograph.daemon.ha.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The statuses and timers of a follower that probes simulated servers. */
+class ControllerTest {
+
+    private static final HostPort DB1 = HostPort.parse("db1:3306");
+    private static final HostPort DB2 = HostPort.parse("db2:3306");
+    private static final List<HostPort> SERVERS = List.of(DB1, DB2);
+    private static final FailoverPolicy AUTOMATIC = FailoverPolicy.asynchronous(5_000, List.of());
+
+    private final SimServers servers = new SimServers();
+    private final VirtualNode node = new VirtualNode(Duration.ZERO, Monitoring.Kind.MYSQL);
+
+    @BeforeEach
+    void start() {
+        SERVERS.forEach(address -> servers.add(address, SimServer.MARIADB));
+        servers.replicateFrom(servers.get(DB1), 0);
+        node.environment = call -> call instanceof Call.Probe probe
+                ? Outcome.ok(servers.get(probe.server()).probe())
+                : null;
+        node.add("orders", Monitoring.Kind.MYSQL, SERVERS);
+        node.setPolicy("orders", AUTOMATIC);
+        node.runFor(Duration.ofSeconds(10));
+    }
+
+    private ClusterStatus status() {
+        return node.status("orders").orElseThrow();
+    }
+
+    private void pause(String alias, long millis) {
+        node.apply(new Command.Pause(alias, null, node.millis() + millis, node.millis(), ""));
+    }
+
+    @Test
+    void when_nothing_changes_then_no_status_is_emitted() {
+        assertThat(status().readiness()).isInstanceOf(Readiness.Ready.class);
+        node.effects.clear();
+        node.runFor(Duration.ofMinutes(1));
+        assertThat(node.effects).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders", ""})
+    void when_a_pause_begins_and_expires_then_the_status_follows_at_once(String alias) {
+        pause(alias, 60_450);
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        assertThat(status().command()).isEqualTo(("heliograph resume " + alias).strip());
+
+        node.runFor(Duration.ofMillis(60_400));
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        node.runFor(ProbeScheduler.TICK);
+        assertThat(status().condition()).isEqualTo(Condition.NONE);
+    }
+
+    @Test
+    void when_automatic_failover_is_off_then_a_blocker_is_a_forecast_but_no_condition() {
+        node.setPolicy("orders", FailoverPolicy.NONE);
+        pause("orders", 60_000);
+        assertThat(status().readiness()).isInstanceOf(Readiness.Blocked.class);
+        assertThat(status().condition()).isEqualTo(Condition.NONE);
+    }
+
+    @Test
+    void when_a_probe_finds_the_only_replica_stopped_then_the_status_is_blocked_without_a_round() {
+        servers.get(DB2).stopReplication();
+        node.step(new Event.ConnectionLost(DB2));
+        node.runFor(ProbeScheduler.TICK.multipliedBy(2));
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+    }
+
+    @Test
+    void
+            when_a_thousand_clusters_change_in_a_tenth_of_a_second_then_the_state_is_scanned_a_few_times_and_none_is_missed() {
+        VirtualNode large = new VirtualNode(Duration.ZERO);
+        for (int i = 0; i < 1_000; i++) {
+            large.add("c" + i, Monitoring.Kind.MYSQL, SERVERS);
+        }
+        large.runFor(Duration.ofSeconds(1));
+        int scans = 0;
+        for (int i = 0; i < 1_000; i++) {
+            large.effects.clear();
+            large.configure("c" + i, null);
+            large.runFor(Duration.ofNanos(100_000));
+            scans += large.effects.isEmpty() ? 0 : 1;
+        }
+        assertThat(scans).isBetween(2, 100);
+        large.runFor(Duration.ofMillis(20));
+        assertThat(IntStream.range(0, 1_000))
+                .allMatch(i -> large.status("c" + i).isEmpty());
+    }
+
+    @Test
+    void when_a_leader_has_no_login_then_it_transfers_leadership_only_for_a_cluster_that_needs_reconciling() {
+        VirtualNode leader = new VirtualNode(Duration.ZERO);
+        leader.setLeader(true);
+        leader.add("orders", Monitoring.Kind.MYSQL, SERVERS);
+        leader.runFor(Duration.ofSeconds(15));
+        assertThat(leader.effects).noneMatch(Effect.TransferLeadership.class::isInstance);
+
+        leader.setPolicy("orders", AUTOMATIC);
+        leader.runFor(Duration.ofSeconds(15));
+        assertThat(leader.effects)
+                .filteredOn(Effect.TransferLeadership.class::isInstance)
+                .hasSize(2);
+    }
+
+    @Test
+    void when_a_node_has_not_applied_a_failover_then_its_fence_is_pending() {
+        assertThat(node.ask(new Query.Fence("orders", 99))).isNotEmpty();
+        assertThat(node.ask(new Query.Fence("unknown", 99))).isNotEmpty();
+    }
+}

@@ -1,0 +1,55 @@
+package io.heliograph.daemon.ha.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.ha.model.ProbeResult.State;
+import io.heliograph.net.HostPort;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Merging the probe results of three nodes. */
+class ClusterViewTest {
+
+    private static final HostPort DB1 = HostPort.parse("db1:3306");
+
+    private static State merged(State... states) {
+        List<Map<HostPort, ProbeResult>> reports = Arrays.stream(states)
+                .map(state -> Map.of(DB1, ProbeResult.without(state, "")))
+                .toList();
+        return ClusterView.merge(List.of(DB1), reports, 5_000, 3)
+                .orElseThrow()
+                .get(DB1)
+                .state();
+    }
+
+    @Test
+    void when_a_node_cannot_resolve_a_server_then_the_others_decide() {
+        assertThat(merged(State.UNREACHABLE, State.UNREACHABLE, State.NOT_PROBED))
+                .isEqualTo(State.UNREACHABLE);
+        assertThat(merged(State.UNREACHABLE, State.NOT_PROBED, State.NOT_PROBED))
+                .isEqualTo(State.NOT_PROBED);
+        assertThat(merged(State.UNREACHABLE, State.UNREACHABLE, State.FAILED)).isEqualTo(State.FAILED);
+    }
+
+    @Test
+    void when_an_event_was_never_seen_then_it_does_not_get_older() {
+        assertThat(ServerHistory.NONE.olderBy(50)).isEqualTo(ServerHistory.NONE);
+    }
+
+    /** The node did not reach the server, and has stalled since. */
+    @Test
+    void when_a_probe_result_is_stale_then_it_is_ignored() {
+        ProbeResult unreachable = ProbeResult.without(State.UNREACHABLE, "");
+        assertThat(ClusterView.merge(
+                                List.of(DB1),
+                                List.of(Map.of(DB1, unreachable), Map.of(DB1, unreachable.withAge(6_000))),
+                                5_000,
+                                3)
+                        .orElseThrow()
+                        .get(DB1)
+                        .state())
+                .isEqualTo(State.NOT_PROBED);
+    }
+}

@@ -1,0 +1,36 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.Source;
+import java.util.List;
+import java.util.Map;
+
+/** Builds server statuses for tests. */
+public final class TestServers {
+
+    private TestServers() {}
+
+    /** Parameters as in {@link ServerStatus}. */
+    public static ServerStatus server(
+            String id,
+            String run,
+            int starts,
+            int timeline,
+            GtidSet position,
+            GtidSet history,
+            String received,
+            int replicas) {
+        return new ServerStatus(
+                id, run, starts, timeline, position, history, received, replicas, false, List.of(), List.of(),
+                List.of(), List.of(), null, Map.of());
+    }
+
+    public static ServerStatus server(String id, String run, String position, int replicas) {
+        return server(id, run, 0, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
+    }
+
+    public static ServerStatus role(boolean isWritable, String id, String run, Source... sources) {
+        return server(id, run, "", -1).with(isWritable, List.of(sources));
+    }
+}

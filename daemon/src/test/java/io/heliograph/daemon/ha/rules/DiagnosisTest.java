@@ -1,0 +1,134 @@
+package io.heliograph.daemon.ha.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** How a condition, the readiness and a running reparent make one status. */
+class DiagnosisTest {
+
+    private static final HostPort DB1 = HostPort.parse("db1:3306");
+    private static final HostPort DB2 = HostPort.parse("db2:3306");
+    private static final FailoverPolicy AUTOMATIC = FailoverPolicy.asynchronous(5_000, List.of());
+    private static final Blocker FIRST = new Blocker(Blocker.Kind.PAUSED, null, "first cause", "heliograph resume");
+    private static final Readiness BLOCKED =
+            new Readiness.Blocked(List.of(FIRST, new Blocker(Blocker.Kind.COOLDOWN, "second cause")));
+    private static final Readiness READY = new Readiness.Ready(DB2, "", 0, List.of());
+    private static final ClusterView VIEW = new ClusterView(Map.of(), Set.of(), Map.of());
+
+    private static RegisteredCluster cluster(HostPort master, FailoverPolicy policy, Reparent.@Nullable Kind running) {
+        return new RegisteredCluster(
+                "orders",
+                DB1,
+                "mysql/master",
+                new Master(master, "", ""),
+                Revision.NONE,
+                0,
+                new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2), List.of()),
+                policy,
+                running == null ? null : Reparent.of(running, DB1, DB2, Reparent.Baseline.NONE, ""),
+                FailoverRestrictions.NONE);
+    }
+
+    private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {
+        RegisteredCluster cluster = cluster(DB1, policy, null);
+        return Diagnosis.of(cluster, Verdict.keep(condition), VIEW, 0)
+                .with(cluster, null, readiness, Duration.ZERO)
+                .status("orders", readiness, null, Instant.EPOCH);
+    }
+
+    private static ClusterStatus running(Reparent.Kind kind, @Nullable Blocker waitingFor, int seconds) {
+        RegisteredCluster cluster = cluster(DB1, AUTOMATIC, kind);
+        return Diagnosis.running(cluster)
+                .with(cluster, waitingFor, BLOCKED, Duration.ofSeconds(seconds))
+                .status("orders", BLOCKED, null, Instant.EPOCH);
+    }
+
+    private static void assertShowsFirstBlocker(ClusterStatus status, Condition condition) {
+        assertThat(status.condition()).isEqualTo(condition);
+        assertThat(status.message()).endsWith(FIRST.message());
+        assertThat(status.command()).isEqualTo(FIRST.command());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NONE", "DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
+    void when_automatic_failover_is_blocked_then_that_outranks_a_minor_condition(Condition condition) {
+        assertShowsFirstBlocker(status(condition, AUTOMATIC, BLOCKED), Condition.FAILOVER_UNAVAILABLE);
+        assertShowsFirstBlocker(status(condition, AUTOMATIC.suspended(), BLOCKED), Condition.FAILOVER_UNAVAILABLE);
+        assertThat(status(condition, AUTOMATIC, READY).condition()).isEqualTo(condition);
+        assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).condition()).isEqualTo(condition);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "SPLIT_BRAIN",
+                "ERRANT_TRANSACTIONS",
+                "MASTER_READ_ONLY",
+                "MASTER_IN_MAINTENANCE",
+                "NO_MONITORING_QUORUM"
+            })
+    void when_data_or_writes_are_at_risk_then_a_blocker_does_not_hide_that(Condition condition) {
+        assertThat(status(condition, AUTOMATIC, BLOCKED).condition()).isEqualTo(condition);
+    }
+
+    @Test
+    void when_the_master_is_dead_then_the_readiness_says_what_happens() {
+        assertShowsFirstBlocker(status(Condition.DEAD_MASTER, AUTOMATIC, BLOCKED), Condition.DEAD_MASTER);
+        assertThat(status(Condition.DEAD_MASTER, AUTOMATIC, READY).message()).contains("failover to db2:3306");
+        assertThat(status(Condition.DEAD_MASTER, FailoverPolicy.NONE, BLOCKED).command())
+                .isEqualTo("heliograph failover orders");
+    }
+
+    @Test
+    void when_a_dead_master_has_just_been_replaced_then_no_failover_of_its_successor_is_announced() {
+        Diagnosis old = Diagnosis.of(cluster(DB1, AUTOMATIC, null), Condition.DEAD_MASTER);
+        assertThat(old.with(cluster(DB2, AUTOMATIC, null), null, READY, Duration.ZERO)
+                        .advice())
+                .doesNotContain("starting");
+    }
+
+    @Test
+    void when_a_reparent_waits_then_its_blocker_is_shown_and_a_failover_is_critical() {
+        assertShowsFirstBlocker(running(Reparent.Kind.MANUAL_FAILOVER, FIRST, 0), Condition.DEAD_MASTER);
+        assertShowsFirstBlocker(running(Reparent.Kind.SWITCHOVER, FIRST, 0), Condition.SWITCHOVER_RUNNING);
+    }
+
+    @Test
+    void when_a_failover_names_no_blocker_then_it_is_critical_only_after_fifteen_seconds() {
+        assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 15).condition())
+                .isEqualTo(Condition.FAILOVER_RUNNING);
+        assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 16).condition())
+                .isEqualTo(Condition.DEAD_MASTER);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_any_condition_is_shown_then_its_advice_has_no_placeholder(Condition condition) {
+        Diagnosis diagnosis = Diagnosis.of(cluster(DB1, AUTOMATIC, null), condition);
+        assertThat(diagnosis.status("orders", null, null, Instant.EPOCH).message())
+                .doesNotContain("ALIAS", "SERVER");
+    }
+}

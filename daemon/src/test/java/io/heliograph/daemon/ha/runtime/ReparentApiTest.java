@@ -1,0 +1,177 @@
+package io.heliograph.daemon.ha.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.OpenApi;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Switchover and failover through {@code /v1}, against a master and two replicas. */
+class ReparentApiTest {
+
+    private FakeDatabase master;
+    private FakeDatabase two;
+    private FakeDatabase three;
+    private TestNode node;
+
+    @BeforeEach
+    void start() throws IOException {
+        master = new FakeDatabase(1, true);
+        two = new FakeDatabase(2, true);
+        three = new FakeDatabase(3, true);
+        two.follow(master);
+        three.follow(master);
+        master.write();
+        node = TestNode.monitoring();
+        node.state.setMaster("orders", master.address().toString());
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address(), three.address()));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        node.close();
+        master.close();
+        two.close();
+        three.close();
+    }
+
+    private JsonNode post(String path, String body, int status) {
+        Reply reply = node.client.call("POST", "/v1/clusters/" + path, body.replace('\'', '"'));
+        assertThat(reply.status()).as(reply.body()).isEqualTo(status);
+        return reply.json();
+    }
+
+    private static List<String> blockers(JsonNode response, String field) {
+        return response.path("blockers").findValuesAsText(field);
+    }
+
+    private void assertMasterUnchanged() {
+        assertThat(node.state.machine().state().clusters().get("orders").orElseThrow())
+                .satisfies(cluster -> {
+                    assertThat(cluster.master().address()).isEqualTo(master.address());
+                    assertThat(cluster.reparentOrNull()).isNull();
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"orders/failover", "orders/failover?wait=local", "unknown/failover"})
+    void when_a_failover_has_a_master_then_nothing_is_promoted_and_the_error_names_publish(String path) {
+        master.down();
+        JsonNode problem = post(path, "{'expected':'db1:1','master':'" + two.address() + "'}", 400);
+        assertThat(problem.path("detail").asText()).contains("heliograph publish", "/master");
+        assertMasterUnchanged();
+    }
+
+    @Test
+    void when_a_dry_run_finds_no_blocker_then_it_names_the_candidate_and_changes_nothing() {
+        JsonNode plan =
+                post("orders/switchover", "{'dryRun':true,'ignore':[],'candidate':'" + three.address() + "'}", 200);
+        assertThat(plan.path("to").asText()).isEqualTo(three.address().toString());
+        assertThat(blockers(plan, "name")).isEmpty();
+        assertMasterUnchanged();
+    }
+
+    @Test
+    void when_a_switchover_ignores_one_blocker_then_the_others_remain() {
+        two.version = "11.4.2-MariaDB";
+        three.version = two.version;
+        master.privilegedClient = "cron@10.0.1.5";
+        String body = "{'candidate':'" + two.address() + "','ignore':[%s]}";
+
+        JsonNode both = post("orders/switchover", body.formatted(""), 409);
+        assertThat(blockers(both, "name")).containsExactly("older-version", "privileged-client");
+        assertThat(blockers(both, "ignorable")).containsOnly("true");
+        assertThat(both.path("problems").valueStream().map(JsonNode::asText)).isEqualTo(blockers(both, "message"));
+
+        JsonNode one = post("orders/switchover", body.formatted("'older-version'"), 409);
+        assertThat(blockers(one, "name")).containsExactly("privileged-client");
+        assertThat(one.path("detail").asText()).endsWith("--ignore privileged-client");
+        assertMasterUnchanged();
+
+        JsonNode done = post("orders/switchover", body.formatted("'older-version','privileged-client'"), 200);
+        assertThat(done.path("to").asText()).isEqualTo(two.address().toString());
+        await().atMost(Patience.seconds(5)).until(() -> !two.readOnly);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nonsense", "errant-transactions", "possible-data-loss"})
+    void when_ignore_names_no_ignorable_blocker_then_the_error_lists_the_documented_ones(String name) {
+        JsonNode documented = OpenApi.DOCUMENT
+                .path("paths")
+                .path("/v1/clusters/{alias}/switchover")
+                .findPath("enum");
+        assertThat(post("orders/switchover", "{'ignore':['" + name + "']}", 400)
+                        .path("detail")
+                        .asText())
+                .endsWith("valid names: "
+                        + String.join(
+                                ", ",
+                                documented.valueStream().map(JsonNode::asText).toList()));
+    }
+
+    @Test
+    void when_a_blocker_exists_then_its_name_is_documented() {
+        assertThat(OpenApi.DOCUMENT
+                        .at("/components/schemas/Blocker/properties/name/enum")
+                        .valueStream()
+                        .map(JsonNode::asText))
+                .containsExactlyInAnyOrderElementsOf(Arrays.stream(Blocker.Kind.values())
+                        .map(Blocker.Kind::text)
+                        .toList());
+    }
+
+    @Test
+    void when_no_replica_qualifies_then_the_blocker_of_each_is_listed() {
+        two.moreStatus = Map.of("Seconds_Behind_Master", "30");
+        three.down();
+        JsonNode plan = post("orders/switchover", "{'dryRun':true}", 200);
+        assertThat(plan.path("to").isNull()).isTrue();
+        assertThat(blockers(plan, "name")).containsExactlyInAnyOrder("no-candidate", "replica-lagging", "probe-failed");
+        assertThat(blockers(plan, "message"))
+                .anyMatch(message -> message.contains(two.address().toString()))
+                .anyMatch(message -> message.contains(three.address().toString()));
+    }
+
+    @Test
+    void when_the_master_is_reachable_then_even_a_forced_failover_is_refused_and_points_to_switchover() {
+        JsonNode problem = post("orders/failover", "{'force':true}", 409);
+        assertThat(blockers(problem, "name")).containsExactly("master-reachable");
+        assertThat(problem.path("detail").asText()).contains("heliograph switchover orders");
+        assertMasterUnchanged();
+    }
+
+    @Test
+    void when_the_master_is_dead_then_a_switchover_is_refused_and_points_to_failover() {
+        master.down();
+        JsonNode problem = post("orders/switchover", "{}", 409);
+        assertThat(blockers(problem, "name")).containsExactly("master-unreachable");
+        assertThat(problem.path("detail").asText()).endsWith("heliograph failover orders");
+    }
+
+    @Test
+    void when_a_replica_is_dead_too_then_a_failover_needs_force() {
+        master.down();
+        three.down();
+        JsonNode problem = post("orders/failover", "{}", 409);
+        assertThat(blockers(problem, "name")).containsExactly("possible-data-loss");
+        assertThat(problem.path("detail").asText()).endsWith("--force");
+
+        assertThat(post("orders/failover", "{'force':true}", 200).path("to").asText())
+                .isEqualTo(two.address().toString());
+    }
+}

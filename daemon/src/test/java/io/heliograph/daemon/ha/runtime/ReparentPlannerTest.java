@@ -1,0 +1,394 @@
+package io.heliograph.daemon.ha.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.rules.Preflight.Request;
+import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow. */
+@Execution(ExecutionMode.CONCURRENT)
+class ReparentPlannerTest {
+
+    private static final Duration SOON = Patience.seconds(20);
+    private static final Map<String, String> DELAYED = Map.of("SQL_Delay", "3600");
+
+    private FakeDatabase one;
+    private FakeDatabase two;
+    private FakeDatabase three;
+    private List<FakeDatabase> databases;
+    private TestNode node;
+
+    @BeforeEach
+    void start() throws IOException {
+        one = new FakeDatabase(1, true);
+        two = new FakeDatabase(2, true);
+        three = new FakeDatabase(3, true);
+        databases = List.of(one, two, three);
+        two.follow(one);
+        three.follow(one);
+        one.write();
+        node = TestNode.monitoring();
+        node.state.setMaster("orders", one.address().toString());
+        node.monitor(
+                "orders",
+                Monitoring.Kind.MYSQL,
+                databases.stream().map(FakeDatabase::address).toList());
+        await().atMost(SOON).until(() -> two.has(one) && three.has(one));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        node.close();
+        for (FakeDatabase each : databases) {
+            each.close();
+        }
+    }
+
+    private RegisteredCluster cluster() {
+        return node.state.machine().state().clusters().get("orders").orElseThrow();
+    }
+
+    private Plan switchover(@Nullable FakeDatabase to) {
+        return node.topology.planner().plan(cluster(), Request.switchover(address(to), Set.of(), "test"));
+    }
+
+    private Plan failover(@Nullable FakeDatabase to, boolean isForced) {
+        return node.topology.planner().plan(cluster(), Request.failover(address(to), isForced, "test"));
+    }
+
+    private static @Nullable HostPort address(@Nullable FakeDatabase database) {
+        return database == null ? null : database.address();
+    }
+
+    private static List<Kind> kinds(Plan plan) {
+        return plan.blockers().stream().map(Blocker::kind).toList();
+    }
+
+    private void begin(Plan plan) {
+        assertThat(plan.problems()).isEmpty();
+        plan.begin(node.masters, "orders", "me");
+    }
+
+    private void assertPromotes(Plan plan, FakeDatabase expected) {
+        assertThat(plan.candidate()).as("%s", plan).isEqualTo(expected.address());
+        begin(plan);
+        await().atMost(SOON).untilAsserted(() -> assertThat(expected.readOnly)
+                .as("%s", cluster().reparentOrNull())
+                .isFalse());
+    }
+
+    private void startMaintenance(FakeDatabase server) {
+        long now = System.currentTimeMillis();
+        Command pause = new Command.Pause("orders", server.address(), now + 3_600_000, now, "");
+        node.log.append(CommandCodec.encode(pause), SOON).join();
+    }
+
+    /** The master dies after a write that only the third server has received. */
+    private void killMasterWithThirdServerAhead() {
+        two.isLocked = true;
+        one.write();
+        await().atMost(SOON).until(() -> three.has(one));
+        one.down();
+        two.isLocked = false;
+    }
+
+    // ---- switchover
+
+    @Test
+    void when_the_servers_are_distant_then_a_switchover_is_possible() {
+        one.latencyMillis = 250;
+        two.latencyMillis = 250;
+        assertThat(switchover(two).problems()).isEmpty();
+    }
+
+    @Test
+    void when_mariadb_is_too_old_then_the_switchover_is_blocked() {
+        two.version = "10.6.16-MariaDB";
+        assertThat(switchover(two).problems()).singleElement().asString().contains("10.6");
+    }
+
+    @Test
+    void when_one_replica_is_newer_than_the_other_servers_then_the_other_one_is_the_candidate() {
+        for (FakeDatabase newer : List.of(two, three)) {
+            FakeDatabase other = newer == two ? three : two;
+            newer.version = "11.4.2-MariaDB";
+            other.version = one.version;
+            assertThat(switchover(null)).satisfies(plan -> {
+                assertThat(plan.problems()).isEmpty();
+                assertThat(plan.reparent().to()).isEqualTo(other.address());
+            });
+        }
+    }
+
+    @Test
+    void when_the_master_cannot_log_in_to_the_candidate_then_the_switchover_is_blocked() {
+        one.loginError = "Access denied for user 'repl'";
+        assertThat(switchover(two).problems())
+                .containsExactly(
+                        one.address() + " cannot replicate from " + two.address() + ": Access denied for user 'repl'");
+    }
+
+    /** Under load, a replica is always a few milliseconds behind. */
+    @Test
+    void when_the_candidate_lacks_only_the_newest_transactions_then_the_switchover_is_not_blocked() {
+        one.loginError = "start from GTID 0-1-9, which is not in the master's binlog";
+        assertThat(switchover(two).problems()).isEmpty();
+    }
+
+    @Test
+    void when_a_backup_locks_the_candidate_then_the_switchover_is_blocked() {
+        two.isLocked = true;
+        assertThat(switchover(two).problems()).singleElement().asString().contains("a backup may hold a lock");
+    }
+
+    /** A failover can wait for the backlog, but a switchover would block applications meanwhile. */
+    @Test
+    void when_the_replicas_lag_then_a_switchover_is_blocked_but_automatic_failover_can_be_enabled() {
+        two.isSlow = true;
+        three.isSlow = true;
+        IntStream.range(0, 100_000).forEach(i -> one.write());
+        assertThat(switchover(two).problems()).singleElement().asString().contains("transactions to apply");
+        enableSemiSync();
+        assertThat(policy(List.of()).isAutomatic()).isTrue();
+    }
+
+    @Test
+    void when_the_binary_log_is_filtered_then_the_switchover_is_blocked() {
+        one.variables.put("binlog_do_db", "shop");
+        assertThat(kinds(switchover(two))).containsExactly(Kind.BINLOG_FILTER);
+    }
+
+    @Test
+    void when_the_candidate_would_not_run_events_then_the_switchover_is_blocked() {
+        two.variables.put("event_scheduler", "OFF");
+        assertThat(switchover(two).problems()).isEmpty();
+        one.events.put("purge", "ENABLED");
+        assertThat(kinds(switchover(two))).containsExactly(Kind.EVENT_SCHEDULER_OFF);
+    }
+
+    @Test
+    void when_the_operator_has_stopped_a_replica_then_it_is_repointed_but_not_started() {
+        three.io = "No";
+        three.sql = "No";
+        assertPromotes(switchover(two), two);
+        await().atMost(SOON).until(() -> !cluster().isReparenting());
+        assertThat(three.source).isEqualTo(two.address().port());
+        assertThat(three.io + three.sql).isEqualTo("NoNo");
+    }
+
+    @Test
+    void when_a_switchover_is_reversed_at_once_then_the_plan_waits_for_the_old_master_to_rejoin() {
+        CompletableFuture<Void> checked = new CompletableFuture<>();
+        Plan plan = switchover(two);
+        one.fault = sql -> {
+            if (sql.startsWith("change master to")) {
+                checked.join();
+            } else if (sql.startsWith("show grants")) {
+                checked.complete(null); // the first check has found it without a source
+            }
+            return null;
+        };
+        assertPromotes(plan, two);
+        assertThat(switchover(one).problems()).isEmpty();
+    }
+
+    // ---- failover
+
+    @Test
+    void when_a_failover_has_no_candidate_then_the_plan_names_the_likely_one_and_leaves_the_choice_open() {
+        killMasterWithThirdServerAhead();
+        Plan plan = failover(null, false);
+        assertThat(plan.reparent().to()).isEqualTo(one.address());
+        assertThat(plan.lostTransactions()).isZero();
+        assertPromotes(plan, three);
+    }
+
+    @Test
+    void when_the_named_candidate_lacks_transactions_of_another_replica_then_it_needs_force() {
+        killMasterWithThirdServerAhead();
+        assertThat(failover(two, false).blockers())
+                .containsExactly(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        three.address(),
+                        three.address() + " has transactions that " + two.address() + " lacks",
+                        "heliograph failover orders --candidate " + two.address() + " --force"));
+    }
+
+    @Test
+    void when_a_no_promote_replica_is_ahead_then_the_candidate_fetches_its_transactions() {
+        node.setPolicy(FailoverPolicy.manual(List.of(three.address())));
+        killMasterWithThirdServerAhead();
+        assertThat(failover(null, false).candidate()).isEqualTo(two.address());
+        assertPromotes(failover(two, false), two);
+        assertThat(two.has(one)).isTrue();
+    }
+
+    @Test
+    void when_a_delayed_replica_is_ahead_then_only_a_forced_failover_proceeds_and_reports_the_loss() {
+        three.moreStatus = DELAYED;
+        killMasterWithThirdServerAhead();
+        assertThat(failover(null, false).blockers()).singleElement().satisfies(blocker -> {
+            assertThat(blocker.kind()).isEqualTo(Kind.POSSIBLE_DATA_LOSS);
+            assertThat(blocker.server()).isEqualTo(three.address());
+            assertThat(blocker.command()).endsWith("--candidate " + two.address() + " --force");
+        });
+        assertThat(kinds(failover(three, true))).containsExactly(Kind.REPLICATION_SETTINGS);
+
+        Plan plan = failover(two, true);
+
+        assertThat(plan.reparent().kind()).isEqualTo(Reparent.Kind.FORCED_FAILOVER);
+        assertThat(plan.lostTransactions()).isOne();
+        assertPromotes(plan, two);
+        assertThat(cluster().reparentOrNull().reason()).contains("lacks at least 1 transaction");
+    }
+
+    @Test
+    void when_a_failover_is_forced_then_no_promote_maintenance_and_errant_transactions_do_not_block_it() {
+        node.setPolicy(FailoverPolicy.manual(List.of(two.address())));
+        startMaintenance(two);
+        one.down();
+        two.writePrivileged();
+        three.down();
+        assertThat(kinds(failover(two, false))).contains(Kind.NO_PROMOTE);
+        assertThat(kinds(failover(null, true))).contains(Kind.NO_CANDIDATE);
+        assertThat(kinds(failover(three, true))).containsExactly(Kind.PROBE_FAILED);
+
+        assertPromotes(failover(two, true), two);
+    }
+
+    @Test
+    void when_the_master_is_read_only_then_a_failover_promotes_a_replica() {
+        one.readOnly = true;
+        assertThat(switchover(two).problems()).singleElement().asString().endsWith("run heliograph failover orders");
+        assertPromotes(failover(two, false), two);
+        await().atMost(SOON).until(() -> one.source == two.address().port());
+    }
+
+    @Test
+    void when_a_failover_is_blocked_then_a_forced_one_replaces_it() {
+        one.down();
+        Plan plan = failover(null, false);
+        three.down();
+        begin(plan);
+        await().atMost(SOON)
+                .until(() -> cluster().reparentOrNull().timeline().toString().contains("is unreachable"));
+        assertThat(two.readOnly).isTrue();
+
+        assertPromotes(failover(two, true), two);
+    }
+
+    /** Its disk is full, for example. */
+    @Test
+    void when_commits_on_the_master_are_blocked_then_a_manual_failover_promotes_a_replica() {
+        one.areCommitsBlocked = true;
+        await().atMost(SOON)
+                .until(() -> node.topology.status("orders").orElseThrow().condition() == Condition.WRITES_BLOCKED);
+        assertThat(switchover(two).problems()).singleElement().asString().endsWith("run heliograph failover orders");
+        assertPromotes(failover(two, false), two);
+        assertThat(one.readOnly).isTrue();
+    }
+
+    @Test
+    void when_the_master_responds_with_errors_then_a_failover_needs_force() {
+        one.fault = sql -> "error: too many connections";
+        await().atMost(SOON)
+                .until(() -> !node.topology.report("orders").get(one.address()).isReachable());
+        assertThat(kinds(failover(two, false))).containsExactly(Kind.POSSIBLE_DATA_LOSS);
+        assertThat(failover(two, true).problems()).isEmpty();
+    }
+
+    @Test
+    void when_another_tool_has_promoted_a_replica_then_a_failover_needs_force() {
+        three.follow(null);
+        three.readOnly = false;
+        one.readOnly = true;
+        two.io = "No"; // keeps the promotion from being published
+        assertThat(kinds(failover(two, false))).contains(Kind.SPLIT_BRAIN);
+    }
+
+    // ---- automatic failover
+
+    private void enableSemiSync() {
+        databases.forEach(each -> each.semiSync(each == one));
+    }
+
+    private List<String> problems(List<HostPort> noPromote) {
+        List<String> problems = new ArrayList<>();
+        node.topology.planner().failoverPolicy(cluster(), noPromote, 0, false, problems);
+        return problems;
+    }
+
+    private FailoverPolicy policy(List<HostPort> noPromote) {
+        List<String> problems = new ArrayList<>();
+        FailoverPolicy policy = node.topology.planner().failoverPolicy(cluster(), noPromote, 0, false, problems);
+        assertThat(problems).isEmpty();
+        return policy;
+    }
+
+    /** The new master could not get the last writes from there. */
+    @Test
+    void when_a_no_promote_semi_sync_replica_is_delayed_then_automatic_failover_is_refused() {
+        enableSemiSync();
+        three.moreStatus = DELAYED;
+        assertThat(problems(List.of(three.address())))
+                .singleElement()
+                .asString()
+                .contains("SQL_Delay");
+    }
+
+    @Test
+    void when_no_replica_sends_acks_then_automatic_failover_is_refused() {
+        enableSemiSync();
+        List.of(two, three).forEach(each -> each.variables.put("rpl_semi_sync_slave_enabled", "OFF"));
+        assertThat(problems(List.of())).singleElement().asString().startsWith("0 replicas send semi-sync ACKs");
+    }
+
+    @Test
+    void when_the_semi_sync_timeout_is_the_maximum_then_automatic_failover_can_be_enabled() {
+        enableSemiSync();
+        one.variables.put("rpl_semi_sync_master_timeout", "18446744073709551615");
+        assertThat(policy(List.of()).semiSync().timeoutMillis()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void when_the_acks_of_a_replica_are_off_for_its_maintenance_then_the_policy_still_includes_it() {
+        enableSemiSync();
+        FailoverPolicy before = policy(List.of());
+        node.setPolicy(before);
+        startMaintenance(three);
+        await().atMost(SOON).until(() -> cluster().acks().excluded().contains(three.address()));
+        assertThat(three.isOn("rpl_semi_sync_slave_enabled")).isFalse();
+
+        assertThat(policy(List.of())).isEqualTo(before);
+        three.down();
+        assertThat(policy(List.of())).isEqualTo(before);
+    }
+}

@@ -1,0 +1,38 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Random histories of the real controllers, which must hold the properties of {@link Safety} and {@link Liveness}.
+ *
+ * <p>{@code -Dsimulation.controller-histories=N} sets their number, and {@code -Dsimulation.first=N} the first seed. {@code
+ * -Dsimulation.seed=N} repeats one history. A failure prints the last {@code -Dsimulation.trace=N} lines of its trace.
+ */
+@Tag("simulation")
+class ControllerSimulationTest {
+
+    private static final @Nullable Long SEED = Long.getLong("simulation.seed");
+    private static final long FIRST = Long.getLong("simulation.first", 0);
+    private static final int HISTORIES = Integer.getInteger("simulation.controller-histories", 50);
+
+    @Test
+    void when_faults_combine_then_all_properties_hold() {
+        long first = SEED == null ? FIRST : SEED;
+        int count = SEED == null ? HISTORIES : 1;
+        int failovers = 0;
+        for (long seed = first; seed < first + count; seed++) {
+            failovers += new RandomHistory(seed).run().checkedFailovers();
+        }
+        assertThat(failovers).as("histories that reach the check of L1").isGreaterThanOrEqualTo(count / 2);
+    }
+
+    @Test
+    void when_a_seed_is_repeated_then_so_is_its_history() {
+        assertThat(new RandomHistory(3).run().simulation().trace())
+                .isEqualTo(new RandomHistory(3).run().simulation().trace());
+    }
+}

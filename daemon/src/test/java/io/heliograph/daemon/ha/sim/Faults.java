@@ -1,0 +1,316 @@
+package io.heliograph.daemon.ha.sim;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Everything that can happen to servers, nodes and the network, and everything that an operator may do meanwhile. */
+final class Faults {
+
+    private static final long[] DURATIONS = {200, 1_000, 2_500, 5_000, 9_000, 15_000, 30_000};
+
+    /**
+     * @param weight how often it is drawn
+     * @param canLast whether it may last while the liveness properties are checked
+     */
+    enum Kind {
+        KILL_SERVER(12, true),
+        POWER_OFF_SERVER(6, true),
+        FREEZE_SERVER(6, true),
+        RESTART_SERVER(8, false),
+        OUT_OF_CONNECTIONS(4, false),
+        FULL_DISK(3, true),
+        ERRANT_TRANSACTION(3, false),
+        BLOCK_APPLIER(3, true),
+        BREAK_APPLIER(2, true),
+        STOP_REPLICATION(2, true),
+        SLOW_RECEIVER(5, true),
+        LONG_STATEMENT(2, false),
+        UNRELIABLE_STATEMENTS(6, false),
+        DISTANT_SERVER(2, true),
+        IDLE_APPLICATIONS(2, false),
+        CUT_REPLICATION(4, true),
+        ISOLATE_SERVER(3, true),
+        HIDE_SERVER_FROM_NODE(3, false),
+        HIDE_SERVER_FROM_CLUSTER(3, false),
+        ISOLATE_DATA_CENTRE(6, false),
+        KILL_DATA_CENTRE(3, false),
+        KILL_NODE(5, true),
+        FREEZE_NODE(5, false),
+        ISOLATE_NODE(2, false),
+        SEPARATE_NODE_FROM_GROUP(4, false),
+        CHANGE_LEADER(6, false),
+        SLOW_FOLLOWER(2, false),
+        UNKNOWN_OUTCOMES(3, false),
+        STORE_DOWN(2, false),
+        CLOCK_JUMP(4, true),
+        RESTORE_GROUP(2, false),
+        PAUSE(4, true),
+        MAINTENANCE(6, true),
+        ACKNOWLEDGE(4, false),
+        CONFIGURE(2, false),
+        ABORT(2, false),
+        SWITCHOVER(10, false),
+        MANUAL_FAILOVER(3, false),
+        FORCED_FAILOVER(2, false),
+        PROMOTION_BY_HAND(3, false);
+
+        private final int weight;
+        private final boolean canLast;
+
+        Kind(int weight, boolean canLast) {
+            this.weight = weight;
+            this.canLast = canLast;
+        }
+    }
+
+    private static final Runnable NOTHING = () -> {};
+
+    private final Simulation sim;
+    private final SplittableRandom random;
+    private final List<Kind> deck = new ArrayList<>();
+    private final List<Runnable> passing = new ArrayList<>();
+    private final List<Runnable> lasting = new ArrayList<>();
+    private final List<byte[]> backups = new ArrayList<>();
+    private boolean isNodeLost;
+
+    /** Each history leaves out a third of the kinds, so that the others meet more often. */
+    Faults(Simulation sim, SplittableRandom random) {
+        this.sim = sim;
+        this.random = random;
+        for (Kind kind : Kind.values()) {
+            if (kind == Kind.KILL_SERVER || random.nextInt(3) > 0) {
+                deck.addAll(Collections.nCopies(kind.weight, kind));
+            }
+        }
+    }
+
+    private <T> T any(List<T> all) {
+        return all.get(random.nextInt(all.size()));
+    }
+
+    /** Takes a snapshot that {@link Kind#RESTORE_GROUP} may restore. */
+    void backUp() {
+        backups.add(sim.log.backup());
+    }
+
+    /** Injects a fault, and schedules its end. */
+    void injectAny() {
+        Kind kind = any(deck);
+        SimServer server = random.nextInt(5) < 2 ? sim.master() : any(sim.servers.all());
+        SimNode node = random.nextBoolean() && sim.log.leader() != null ? sim.leader() : any(sim.nodes);
+        long millis = DURATIONS[random.nextInt(DURATIONS.length)];
+        // the group needs its quorum for the liveness properties
+        boolean lasts = kind.canLast && random.nextInt(4) == 0 && !(kind == Kind.KILL_NODE && isNodeLost);
+        isNodeLost |= lasts && kind == Kind.KILL_NODE;
+        String name = kind + " (" + server + ", " + node + ")";
+        sim.trace("FAULT " + name + (lasts ? ", lasting" : " for " + millis + " ms"));
+        Runnable undo = inject(kind, server, node, lasts ? 600_000 : millis);
+        if (undo != NOTHING) {
+            Runnable end = () -> {
+                sim.trace("END of " + name);
+                undo.run();
+            };
+            (lasts ? lasting : passing).add(end);
+            sim.after(millis, () -> {
+                if (passing.remove(end)) {
+                    end.run();
+                }
+            });
+        }
+    }
+
+    /** Ends all faults but the lasting ones. */
+    void endPassing() {
+        end(passing);
+    }
+
+    void endAll() {
+        end(passing);
+        end(lasting);
+        isNodeLost = false;
+    }
+
+    private static void end(List<Runnable> faults) {
+        List<Runnable> all = List.copyOf(faults);
+        faults.clear();
+        all.forEach(Runnable::run);
+    }
+
+    /** Kills, powers off or freezes the master, until {@link #endAll}. */
+    void failMaster() {
+        Kind kind = any(List.of(Kind.KILL_SERVER, Kind.POWER_OFF_SERVER, Kind.FREEZE_SERVER));
+        sim.trace("FAULT " + kind + " (the master " + sim.master() + "), lasting");
+        lasting.add(inject(kind, sim.master(), sim.leader(), 0));
+    }
+
+    /** Returns the action that ends the fault. */
+    private Runnable inject(Kind kind, SimServer server, SimNode node, long millis) {
+        int host = Network.host(server);
+        List<Integer> nodes = sim.nodes.stream().map(Network::host).toList();
+        return switch (kind) {
+            case KILL_SERVER -> now(server::kill, () -> start(server));
+            case POWER_OFF_SERVER -> now(server::powerOff, () -> start(server));
+            case FREEZE_SERVER -> now(server::freeze, server::thaw);
+            case RESTART_SERVER -> once(() -> server.restart(random.nextBoolean()));
+            case OUT_OF_CONNECTIONS -> now(() -> exhaust(server), () -> server.setOutOfConnections(false));
+            case FULL_DISK -> toggle(server::setDiskFull);
+            case ERRANT_TRANSACTION -> once(() -> writeErrant(server));
+            case BLOCK_APPLIER -> toggle(server::setApplierBlocked);
+            case BREAK_APPLIER -> now(() -> server.setApplierBroken(true), () -> repairApplier(server));
+            case STOP_REPLICATION -> stopReplication(server);
+            case SLOW_RECEIVER -> now(
+                    () -> server.setReceiveLag(any(List.of(200L, 1_000L, 8_000L))), () -> server.setReceiveLag(0));
+            case LONG_STATEMENT -> toggle(server::setLongStatement);
+            case UNRELIABLE_STATEMENTS -> toggle(isOn ->
+                    sim.interference = (target, statement) -> isOn ? interference() : Simulation.Interference.NONE);
+            case DISTANT_SERVER -> toggle(isOn -> sim.distanceMillis[server.index()] = isOn ? 40 : 0);
+            case IDLE_APPLICATIONS -> toggle(isOn -> sim.applications.isIdle = isOn);
+            case CUT_REPLICATION -> sim.network.cut(host, Network.host(sim.master()));
+            case ISOLATE_SERVER -> sim.network.isolate(List.of(host));
+            case HIDE_SERVER_FROM_NODE -> sim.network.cut(host, Network.host(node));
+            case HIDE_SERVER_FROM_CLUSTER -> random.nextBoolean()
+                    ? sim.network.cut(List.of(host), nodes)
+                    : sim.network.isolate(List.of(host, Network.application(sim.network.dataCentreOf(host))));
+            case ISOLATE_DATA_CENTRE -> sim.network.isolateDataCentre(sim.network.dataCentreOf(host));
+            case KILL_DATA_CENTRE -> killDataCentre(sim.network.dataCentreOf(host));
+            case KILL_NODE -> now(node::kill, node::start);
+            case FREEZE_NODE -> now(node::freeze, node::thaw);
+            case ISOLATE_NODE -> sim.network.isolate(List.of(Network.host(node)));
+            case SEPARATE_NODE_FROM_GROUP -> sim.network.cut(
+                    List.of(Network.host(node)),
+                    nodes.stream().filter(each -> each != Network.host(node)).toList());
+            case CHANGE_LEADER -> once(() -> sim.log.elect(any(sim.nodes)));
+            case SLOW_FOLLOWER -> toggle(isOn -> node.applyLagMillis = isOn ? any(List.of(100L, 2_000L)) : 0);
+            case UNKNOWN_OUTCOMES -> toggle(isOn -> sim.log.responseLoss = isOn ? .3 : 0);
+            case STORE_DOWN -> toggle(isOn -> node.isStoreDown = isOn);
+            case CLOCK_JUMP -> jump(node, any(List.of(-7_200_000L, -20_000L, 20_000L, 7_200_000L)));
+            case RESTORE_GROUP -> once(() -> sim.operator.restore(any(backups)));
+            case PAUSE -> pause(null, millis);
+            case MAINTENANCE -> pause(server, millis);
+            case ACKNOWLEDGE -> once(() -> sim.operator.run("heliograph acknowledge orders"));
+            case CONFIGURE -> once(() -> sim.operator.prefer(server));
+            case ABORT -> once(() -> sim.operator.run("heliograph abort orders"));
+            case SWITCHOVER -> once(() -> sim.operator.run("heliograph switchover orders" + candidate()));
+            case MANUAL_FAILOVER -> failOver("heliograph failover orders" + candidate());
+            case FORCED_FAILOVER -> failOver("heliograph failover orders --force" + candidate());
+            case PROMOTION_BY_HAND -> promoteByHand();
+        };
+    }
+
+    private static Runnable now(Runnable begin, Runnable end) {
+        begin.run();
+        return end;
+    }
+
+    private static Runnable once(Runnable action) {
+        return now(action, NOTHING);
+    }
+
+    private static Runnable toggle(Consumer<Boolean> setter) {
+        return now(() -> setter.accept(true), () -> setter.accept(false));
+    }
+
+    private String candidate() {
+        return random.nextBoolean()
+                ? ""
+                : " --candidate " + any(sim.servers.all()).address();
+    }
+
+    private void start(SimServer server) {
+        if (!server.isRunning() && server.state() != SimServer.State.FROZEN) {
+            server.restart(random.nextBoolean());
+        }
+    }
+
+    /** In half of the cases the replicas lose their connections, too, and cannot open new ones. */
+    private void exhaust(SimServer server) {
+        server.setOutOfConnections(true);
+        if (random.nextBoolean()) {
+            sim.servers.all().stream().filter(each -> each.source() == server).forEach(SimServer::reconnect);
+        }
+    }
+
+    private void writeErrant(SimServer server) {
+        if (server.source() != null && server != sim.master() && !sim.cluster().isReparenting()) {
+            server.writeAsAdmin(transaction -> {});
+        }
+    }
+
+    private static void repairApplier(SimServer server) {
+        server.setApplierBroken(false);
+        if (server.isRunning() && server.hasApplierError()) {
+            server.startApplier();
+        }
+    }
+
+    /** The operator takes a backup, and does not start replication in the midst of a failover. */
+    private Runnable stopReplication(SimServer server) {
+        if (!server.isRunning() || sim.cluster().isReparenting()) {
+            return NOTHING;
+        }
+        return now(server::stopReplication, () -> {
+            if (server.isRunning() && !sim.cluster().isDemoting()) {
+                server.startReplication();
+            } else {
+                sim.operator.mustTidy = true;
+            }
+        });
+    }
+
+    private Simulation.Interference interference() {
+        return switch (random.nextInt(12)) {
+            case 0 -> Simulation.Interference.LOST_RESPONSE;
+            case 1 -> Simulation.Interference.ERROR;
+            case 2, 3 -> Simulation.Interference.late(any(List.of(300L, 2_000L, 8_000L)));
+            default -> Simulation.Interference.NONE;
+        };
+    }
+
+    private Runnable killDataCentre(int dataCentre) {
+        List<SimServer> there = sim.servers.all().stream()
+                .filter(each -> sim.network.dataCentreOf(Network.host(each)) == dataCentre)
+                .toList();
+        there.forEach(SimServer::powerOff);
+        sim.nodes.get(dataCentre).kill();
+        return () -> {
+            there.forEach(this::start);
+            sim.nodes.get(dataCentre).start();
+        };
+    }
+
+    private static Runnable jump(SimNode node, long millis) {
+        return toggle(isOn -> node.clockOffsetMillis += isOn ? millis : -millis);
+    }
+
+    /** A short pause expires by itself. */
+    private Runnable pause(@Nullable SimServer server, long millis) {
+        sim.operator.pause(server, millis);
+        return millis < 600_000 ? NOTHING : () -> sim.operator.pause(server, 0);
+    }
+
+    /** The operator first shuts the master down, as the documentation demands. */
+    private Runnable failOver(String command) {
+        SimServer master = sim.master();
+        master.kill();
+        sim.after(random.nextLong(3_000), () -> sim.operator.run(command));
+        return () -> start(master);
+    }
+
+    /** With automatic failover on, the operator pauses it first. */
+    private Runnable promoteByHand() {
+        SimServer master = sim.master();
+        SimServer next = any(sim.servers.all());
+        if (next == master || !next.isRunning() || sim.cluster().isReparenting() || next.isDelayed()) {
+            return NOTHING;
+        }
+        sim.operator.pause(null, any(List.of(2_000L, 8_000L, 20_000L)));
+        master.kill();
+        boolean repointsOthers = random.nextBoolean();
+        sim.after(500, () -> sim.operator.promoteByHand(next, repointsOthers));
+        return () -> start(master);
+    }
+}

@@ -1,0 +1,197 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.fsm.RegisteredCluster;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Checks the liveness properties. Each check advances the simulation.
+ *
+ * <dl>
+ *   <dt>L1<dd>If readiness says {@code Ready(X)} and only the master fails, X or a candidate with more transactions accepts writes within
+ *       the documented time, under any leader, unless a hook vetoes.
+ *   <dt>L2<dd>A cluster without a writable master shows a blocker, and an operator who runs its command gets a writable master.
+ *   <dt>L3<dd>After the faults end, every server converges to the settings of its role, and every deadline takes effect when it expires.
+ * </dl>
+ *
+ * <h2>Exemptions beyond the design</h2>
+ *
+ * <ol>
+ *   <li>L1 adds the time of a slow hook, of an election, and of the fallback of a new master without ACKs. A candidate with as many
+ *       transactions as X will do.
+ *   <li>L1 adds the receive lag of a slow semi-sync replica, which delays every commit of the new master (seed 151).
+ *   <li>L1 accepts a blocker if readiness has warned that a semi-sync replica which cannot be promoted may get the last transaction.
+ *   <li>L2 needs a command only while some server that may be promoted is healthy; otherwise the operator repairs the servers first. A
+ *       command may lead to another one.
+ *   <li>Before L3, the operator rebuilds the servers that have errant transactions. The operator also repoints the servers where
+ *       Heliograph does not promise to: without automatic failover, and after an abort, a restore, or a promotion by hand.
+ * </ol>
+ */
+final class Liveness {
+
+    /** {@code docs/how-to/failover.md} promises about 8 s for a master that hangs. */
+    static final long FAILOVER_MILLIS = 12_000;
+
+    private static final long ELECTION_MILLIS = 5_000;
+
+    /** After this time, a new master that gets no ACKs falls back to asynchronous replication. */
+    private static final long ACK_TIMEOUT_MILLIS = 5_000;
+
+    /** A statement whose response was lost times out after 30 s. */
+    private static final long PATIENCE_MILLIS = 35_000;
+
+    /** A replica that Heliograph has never repointed retries its connection once a minute. */
+    private static final long CONVERGENCE_MILLIS = 70_000;
+
+    private static final int MAX_COMMANDS = 5;
+
+    private final Simulation sim;
+
+    Liveness(Simulation sim) {
+        this.sim = sim;
+    }
+
+    /** Whether applications write to the published master. */
+    boolean isServed() {
+        return sim.applications.servedBy() == sim.master()
+                && sim.master().isRunning()
+                && sim.master().isWritable();
+    }
+
+    private long slowestAckMillis() {
+        return sim.servers.all().stream()
+                .filter(SimServer::isAcknowledging)
+                .mapToLong(SimServer::receiveLagMillis)
+                .max()
+                .orElse(0);
+    }
+
+    private long hookMillis() {
+        return sim.setup.hook == Setup.Hook.SLOW ? 12_000 : 0;
+    }
+
+    /**
+     * Checks L1, if the leader says that it is ready.
+     *
+     * @param failMaster makes the master fail, and may change the leader
+     * @return false if it is not ready
+     */
+    boolean checkFailover(Runnable failMaster) {
+        if (!(sim.status().readiness() instanceof Readiness.Ready ready)
+                || !sim.cluster().policy().isAutomatic()
+                || sim.setup.hook == Setup.Hook.FAILS
+                || !isServed()) {
+            return false;
+        }
+        SimServer old = sim.master();
+        SimServer candidate = sim.servers.get(ready.candidate());
+        long term = sim.log.term();
+        sim.trace("L1: " + ready);
+        failMaster.run();
+        BooleanSupplier isReplaced = () -> sim.master() != old && isServed();
+        boolean isReplacedInTime = sim.runUntil(isReplaced, FAILOVER_MILLIS + hookMillis())
+                || sim.runUntil(isReplaced, term == sim.log.term() ? 0 : ELECTION_MILLIS + hookMillis())
+                || (sim.master() != old && sim.runUntil(isReplaced, ACK_TIMEOUT_MILLIS + slowestAckMillis()));
+        if (!isReplacedInTime) {
+            sim.check(
+                    ready.warnings().stream().anyMatch(warning -> warning.contains("cannot pass transactions on"))
+                            && sim.status().command().endsWith("--force"),
+                    "L1: readiness said ready, but no replica has replaced the master in time");
+            return true;
+        }
+        sim.check(
+                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
+                "L1: " + sim.master() + " was promoted, but has less than " + candidate);
+        return true;
+    }
+
+    /**
+     * Checks L2.
+     *
+     * @param repair ends all faults
+     */
+    void checkRecovery(Runnable repair) {
+        for (int commands = 0; !sim.runUntil(this::isServed, PATIENCE_MILLIS); commands++) {
+            ClusterStatus status = sim.status();
+            sim.check(status.condition() != Condition.NONE, "L2: no server accepts writes, and all is said to be well");
+            sim.check(commands < MAX_COMMANDS, "L2: the commands do not give the cluster a master");
+            if (hasHealthyServer()) {
+                sim.check(sim.operator.follow(status), "L2: no command helps: " + status);
+            } else {
+                repair.run();
+            }
+        }
+    }
+
+    private boolean hasHealthyServer() {
+        return sim.servers.all().stream()
+                .anyMatch(each -> each.isHealthy()
+                        && sim.leader().reaches(each)
+                        && !sim.cluster().policy().noPromote().contains(each.address()));
+    }
+
+    /** Checks L3. All faults must have ended. */
+    void checkConvergence() {
+        for (int round = 0; round < MAX_COMMANDS; round++) {
+            checkRecovery(() -> {});
+            if (sim.runUntil(() -> isEveryTenthSecond() && difference().isEmpty(), round == 0 ? 10_000 : 20_000)) {
+                return;
+            }
+            if (!sim.operator.repairServers() && !sim.operator.follow(sim.status())) {
+                break;
+            }
+        }
+        sim.runUntil(() -> isEveryTenthSecond() && difference().isEmpty(), CONVERGENCE_MILLIS);
+        sim.check(difference().isEmpty(), "L3: " + difference());
+    }
+
+    private boolean isEveryTenthSecond() {
+        return sim.now() % 100 == 0;
+    }
+
+    /** One way in which the cluster is not as it should be; empty if there is none. */
+    String difference() {
+        SimServer master = sim.master();
+        RegisteredCluster cluster = sim.cluster();
+        if (!isServed() || cluster.isReparenting() || cluster.policy().isSuspended()) {
+            return "the master accepts no writes, a reparent is running, or automatic failover is suspended";
+        }
+        if (master.source() != null || (cluster.semiSync().requiredAcks() > 0 && !master.waitsForAcks())) {
+            return "the master has a source, or does not wait for ACKs";
+        }
+        for (SimServer each : sim.servers.all()) {
+            if (each != master && (each.isWritable() || each.waitsForAcks() || !each.replicatesFrom(master))) {
+                return each + " is not a replica of " + master;
+            }
+            if (each != master
+                    && each.isAcknowledging()
+                            != cluster.policy().semiSync().servers().contains(each.address())
+                    && cluster.policy().isAutomatic()) {
+                return each + (each.isAcknowledging() ? " sends" : " does not send") + " ACKs";
+            }
+        }
+        for (SimNode node : sim.nodes) {
+            ClusterStatus status = node.status();
+            if (!master.address().equals(sim.applications.published(node.index()))) {
+                return "the store of " + node + " does not name " + master;
+            }
+            if (status == null || !isAcceptable(status)) {
+                return node + " shows " + status;
+            }
+        }
+        return "";
+    }
+
+    /** Some clusters have no replica that could be promoted. */
+    private boolean isAcceptable(ClusterStatus status) {
+        return status.condition() == Condition.NONE
+                || (status.readiness() instanceof Readiness.Blocked blocked
+                        && blocked.blockers().stream()
+                                .allMatch(each -> each.kind() == Blocker.Kind.NO_CANDIDATE
+                                        || each.kind() == Blocker.Kind.NO_PROMOTE
+                                        || each.kind() == Blocker.Kind.OTHER_DATA_CENTRE));
+    }
+}

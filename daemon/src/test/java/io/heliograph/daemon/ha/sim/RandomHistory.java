@@ -1,0 +1,143 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.daemon.ha.control.Effect;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * One random history: a cluster, and two episodes. In each, faults overlap; then most of them end, and the cluster must recover, and must
+ * survive the failure of its master if it says so; then all of them end, and it must converge.
+ */
+final class RandomHistory {
+
+    private static final int EPISODES = 2;
+
+    /** Time for every node to probe every server, and for the leader to act on that. */
+    private static final long STEADY_MILLIS = 12_000;
+
+    private final SplittableRandom random;
+    private final Simulation sim;
+    private final Faults faults;
+    private final Liveness liveness;
+    private int checkedFailovers;
+
+    RandomHistory(long seed) {
+        random = new SplittableRandom(seed).split();
+        sim = new Simulation(seed, setup());
+        faults = new Faults(sim, random.split());
+        liveness = new Liveness(sim);
+    }
+
+    Simulation simulation() {
+        return sim;
+    }
+
+    /** How often L1 was checked. */
+    int checkedFailovers() {
+        return checkedFailovers;
+    }
+
+    private boolean oneIn(int times) {
+        return random.nextInt(times) == 0;
+    }
+
+    private Setup setup() {
+        boolean isMariaDb = random.nextBoolean();
+        boolean isSemiSync = random.nextBoolean();
+        int count = List.of(isSemiSync ? 3 : 2, 3, 3, 4, 4, 5).get(random.nextInt(6));
+        String version = isMariaDb ? SimServer.MARIADB : SimServer.MYSQL;
+        Setup setup = isSemiSync ? Setup.semiSync(version, count) : Setup.asynchronous(version, count);
+        if (count > 3 && oneIn(3)) {
+            setup = oneIn(2) ? setup.delayed(count) : isSemiSync ? setup.noPromote(count) : setup.below(count, 2);
+        } else if (count > 3 && isSemiSync && !isMariaDb && oneIn(2)) {
+            setup.requiredAcks(2);
+        } else if (count > 2 && oneIn(6)) {
+            setup = isSemiSync ? setup.noPromote(count) : setup.delayed(count);
+        }
+        if (oneIn(3)) {
+            setup.dataCentre(2, 0);
+            setup.isSameDcOnly = oneIn(4);
+        }
+        if (oneIn(6)) {
+            setup.version(2, isMariaDb ? SimServer.NEWER_MARIADB : SimServer.NEWER_MYSQL);
+        }
+        setup.isAutomatic = !oneIn(10);
+        setup.hasEvents = oneIn(4);
+        setup.truncatesOnRestart = oneIn(2);
+        setup.blankAfter = oneIn(6) ? Duration.ofSeconds(3) : Duration.ZERO;
+        return setup.hook(oneIn(3) ? Setup.Hook.values()[random.nextInt(Setup.Hook.values().length)] : Setup.Hook.NONE);
+    }
+
+    RandomHistory run() {
+        sim.run(oneIn(8) ? 500 : 6_000);
+        for (int episode = 0; episode < EPISODES; episode++) {
+            faults.backUp();
+            injectFaults();
+            faults.endPassing();
+            sim.run(STEADY_MILLIS);
+            liveness.checkRecovery(this::repair);
+            if (oneIn(2)) {
+                sim.operator.run("heliograph acknowledge orders");
+            }
+            if (awaitSteadyState() && liveness.checkFailover(this::failMaster)) {
+                checkedFailovers++;
+            }
+            repair();
+            liveness.checkConvergence();
+        }
+        sim.safety.checkFinalMaster();
+        return this;
+    }
+
+    private void injectFaults() {
+        // faults also strike between two effects of a reparent, which lasts only moments
+        int[] strikes = {random.nextInt(4)};
+        sim.effectListener = (node, effect) -> {
+            if (effect instanceof Effect.Start start
+                    && !(start.call() instanceof Call.Probe || start.call() instanceof Call.AskPeers)
+                    && sim.cluster().isReparenting()
+                    && sim.happens(.04)
+                    && strikes[0]-- > 0) {
+                sim.after(sim.random.nextInt(4), () -> {
+                    faults.backUp();
+                    faults.injectAny();
+                });
+            }
+        };
+        for (int count = 2 + random.nextInt(9); count > 0; count--) {
+            faults.injectAny();
+            sim.run(oneIn(3) ? random.nextLong(300) : random.nextLong(7_000));
+        }
+        sim.effectListener = (node, effect) -> {};
+        sim.run(3_000);
+    }
+
+    /** Whether the master has stayed the same for long enough that readiness reflects the lasting faults. */
+    private boolean awaitSteadyState() {
+        SimServer master = sim.master();
+        return !sim.runUntil(() -> sim.master() != master || !liveness.isServed(), 6_000);
+    }
+
+    private void failMaster() {
+        faults.failMaster();
+        if (oneIn(3) && sim.nodes.stream().allMatch(SimNode::isRunning)) {
+            SimNode leader = sim.leader();
+            sim.after(random.nextLong(3_000), () -> {
+                sim.trace("FAULT: " + leader + " restarts");
+                leader.restart();
+                sim.log.favour(leader);
+            });
+        }
+    }
+
+    private void repair() {
+        faults.endAll();
+        for (SimServer server : sim.servers.all()) {
+            if (!server.isRunning()) {
+                server.restart(true); // a hook has powered it off
+            }
+        }
+    }
+}

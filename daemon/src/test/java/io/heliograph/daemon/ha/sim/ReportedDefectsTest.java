@@ -1,0 +1,242 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.fsm.ReplicatedState;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Combinations of features that went wrong on real servers before the controller replaced the executor. */
+class ReportedDefectsTest extends Scenario {
+
+    // ---- one of two replicas is down or in maintenance
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_one_of_two_asynchronous_replicas_is_down_then_the_other_one_replaces_the_master(boolean isInMaintenance) {
+        start(Setup.asynchronous(MYSQL, 3));
+        if (isInMaintenance) {
+            sim.operator.pause(last, HOUR);
+        }
+        last.kill();
+        sim.run(isInMaintenance ? 500 : 5_000);
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+
+        db1.kill();
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_one_of_two_semi_sync_replicas_is_down_then_readiness_is_blocked_beforehand_and_the_command_works() {
+        start(Setup.semiSync(MYSQL, 3));
+        last.kill();
+        sim.run(3_000);
+        assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
+        assertThat(blocker().server()).isEqualTo(last.address());
+
+        db1.kill();
+        expectNoPromotion(20_000);
+        assertThat(sim.status().message()).contains(last.address().toString());
+        runShownCommand();
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_a_replica_vanishes_together_with_the_master_then_only_a_hook_allows_the_failover() {
+        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0));
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("whole data centre"));
+        sim.network.isolateDataCentre(0);
+        expectNoPromotion(20_000);
+        assertThat(blocker().server()).isEqualTo(db2.address());
+
+        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).hook(Setup.Hook.FENCES));
+        assertThat(ready().warnings()).isEmpty();
+        sim.network.isolateDataCentre(0);
+        expectMaster(last, 20_000);
+    }
+
+    // ---- the master is restarted under maintenance
+
+    @ParameterizedTest
+    @CsvSource({"true,true", "true,false", "false,true", "false,false"})
+    void when_the_master_is_restarted_under_maintenance_then_it_stays_the_master(boolean isSemiSync, boolean areAll) {
+        start(isSemiSync ? Setup.semiSync(MARIADB, 3) : Setup.asynchronous(MYSQL, 3));
+        (areAll ? sim.servers.all() : List.of(db1)).forEach(server -> sim.operator.pause(server, HOUR));
+        db1.kill();
+        expectNoPromotion(10_000);
+
+        db1.restart(true);
+        expectMaster(db1);
+        expectCompletion();
+        assertThat(sim.servers.all()).allMatch(server -> server.replicatesFrom(db1));
+        assertThat(sim.cluster().restrictions().cooldownUntil()).isZero();
+    }
+
+    @Test
+    void when_the_master_is_restarted_during_a_pause_then_it_stays_read_only_until_the_shown_command_is_run() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(null, HOUR);
+        db1.restart(true);
+        sim.expectAlways("nothing starts", 15_000, () -> sim.cluster().reparentOrNull() == null);
+        assertThat(sim.trace()).noneMatch(line -> line.contains("AUTOMATIC_FAILOVER"));
+
+        runShownCommand();
+        expectMaster(db1);
+        assertThat(db1.waitsForAcks()).isTrue();
+    }
+
+    // ---- a delayed or errant replica is one transaction ahead
+
+    private void letLastReplicaGetAhead() {
+        cutFromMaster(db2);
+        sim.run(200);
+        db1.kill();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_replica_that_cannot_be_promoted_is_ahead_then_another_one_is_promoted_within_the_limit(
+            boolean isDelayed) {
+        start(isDelayed ? Setup.asynchronous(MYSQL, 3).delayed(3) : Setup.asynchronous(MYSQL, 3));
+        if (!isDelayed) {
+            last.writeAsAdmin(transaction -> {});
+        }
+        letLastReplicaGetAhead();
+
+        expectMaster(db2);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("lacks at least 2 transactions");
+    }
+
+    @Test
+    void when_an_errant_semi_sync_replica_is_ahead_then_the_failover_waits_and_its_command_works() {
+        start(Setup.semiSync(MYSQL, 3));
+        last.writeAsAdmin(transaction -> {});
+        letLastReplicaGetAhead();
+        expectNoPromotion(20_000);
+        assertThat(sim.status().message()).contains(last.address().toString());
+
+        runShownCommand();
+        expectMaster(db2);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("lacks at least 2 transactions");
+    }
+
+    @Test
+    void when_a_backup_blocks_the_replica_that_is_ahead_then_the_idle_one_is_promoted_within_the_limit() {
+        start(Setup.asynchronous(MARIADB, 3));
+        last.setApplierBlocked(true);
+        letLastReplicaGetAhead();
+
+        expectMaster(db2);
+    }
+
+    // ---- the master runs out of connections, then dies
+
+    @Test
+    void when_the_master_runs_out_of_connections_and_dies_then_the_writes_of_that_time_count_as_lost() {
+        start(Setup.asynchronous(MARIADB, 3));
+        db1.setOutOfConnections(true);
+        db2.reconnect();
+        last.reconnect();
+        sim.run(25_000);
+        assertThat(sim.status().condition()).isEqualTo(Condition.MASTER_PROBE_FAILED);
+        db1.kill();
+
+        expectNoPromotion(20_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        runShownCommand();
+        expectFailover();
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("the last 2[5-7] s");
+    }
+
+    // ---- during a pause, an operator promotes a replica
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_operator_promotes_a_replica_during_a_pause_then_the_restarted_master_does_not_displace_it(
+            boolean repointsOthers) {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.pause(null, 8_000);
+        db1.kill();
+        sim.run(1_000);
+        sim.operator.promoteByHand(db2, repointsOthers);
+        db1.restart(true);
+
+        sim.expectAlways("only db2 is writable", 30_000, () -> sim.writable().equals(List.of(db2)));
+        if (sim.master() != db2) {
+            runShownCommand();
+        }
+        expectMaster(db2);
+    }
+
+    // ---- an unfinished failover is restored from a snapshot
+
+    @ParameterizedTest
+    @EnumSource(names = {"DEMOTING", "PROMOTING", "REPOINTING"})
+    void when_an_unfinished_failover_is_restored_then_the_healthy_master_is_left_alone(Reparent.Phase phase) {
+        start(Setup.asynchronous(MARIADB, 3));
+        db1.kill();
+        expectPhase(phase);
+        byte[] backup = sim.log.backup();
+        expectMaster(db2);
+        db1.restart(true);
+        expectCompletion();
+        heliograph("switchover orders --candidate db3:3306");
+        expectMaster(last);
+        expectCompletion();
+
+        sim.operator.restore(backup);
+        sim.expectAlways("only db3 is writable", 30_000, () -> sim.writable().equals(List.of(last)));
+        assertThat(sim.cluster().reparentOrNull()).isNull();
+        assertThat(sim.log.state().pausedUntil()).isEqualTo(ReplicatedState.INDEFINITELY);
+    }
+
+    // ---- the leader starts after the master died; the wall clock steps back
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_leader_starts_after_the_master_died_then_it_fails_over(boolean isSemiSync) {
+        start(isSemiSync ? Setup.semiSync(MARIADB, 3) : Setup.asynchronous(MARIADB, 3));
+        SimNode leader = sim.leader();
+        leader.kill();
+        db1.kill();
+        leader.start();
+        sim.log.elect(leader);
+
+        expectFailover();
+        assertThat(sim.leader()).isSameAs(leader);
+    }
+
+    @Test
+    void when_all_nodes_start_after_an_asynchronous_master_died_then_the_unknown_loss_is_the_blocker() {
+        start(Setup.asynchronous(MARIADB, 3));
+        db1.kill();
+        sim.nodes.forEach(SimNode::restart);
+
+        expectNoPromotion(20_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        runShownCommand();
+        expectFailover();
+    }
+
+    @Test
+    void when_the_wall_clocks_step_back_then_the_maximum_data_loss_still_holds() {
+        start(Setup.asynchronous(MARIADB, 3));
+        db2.setReceiveLag(HOUR);
+        last.setReceiveLag(HOUR);
+        sim.run(17_000);
+        sim.nodes.forEach(node -> node.clockOffsetMillis = -20_000);
+        sim.run(1_000);
+        db1.kill();
+
+        expectNoPromotion(30_000);
+        assertThat(blocker().message()).containsPattern("the last (18|19|20) s");
+    }
+}

@@ -1,0 +1,355 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the safety properties against what really happens on the servers, not against what the controller believes.
+ *
+ * <dl>
+ *   <dt>S1<dd>Heliograph makes no server writable while another one can acknowledge writes, beyond the maximum data loss.
+ *   <dt>S2<dd>With semi-sync, no acknowledged write is lost. Otherwise no more than the limit, and the timeline reports the loss.
+ *   <dt>S3<dd>Heliograph promotes no server that lacks transactions of a reachable writable server other than the old master, and demotes
+ *       no server that an operator has promoted by hand and that is not published yet.
+ *   <dt>S4<dd>During a pause it starts nothing, but a replaced master is fenced when it returns. A server in maintenance is neither
+ *       replaced nor promoted.
+ *   <dt>S5<dd>No wrong master is published, regardless of what promoted it.
+ * </dl>
+ *
+ * <h2>Exemptions of the design</h2>
+ *
+ * S1 to S4 bind automatic actions. A manual or forced failover may lose writes, but must report that. With a loss limit, an isolated
+ * master that no hook fences may keep acknowledging writes; readiness must warn of that, and the timeline must report a loss.
+ *
+ * <h2>Further exemptions</h2>
+ *
+ * <ol>
+ *   <li>The loss limit does not count the writes that a master acknowledges while no node of the quorum reaches it, even with a hook: no
+ *       node can know of them, and the hook runs only after the master is considered dead.
+ *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has {@link #FENCE_MILLIS} for
+ *       that, counted while it leads, reaches the server, can log in, and no fault delays its statements.
+ *   <li>A known weakness: the log remembers only the last two replaced masters. An older one that returns writable is shown as a split
+ *       brain, but is not fenced.
+ *   <li>After an abort, a restore, or a promotion or publication by hand, the operator is responsible for the replaced master.
+ *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there, or while automatic
+ *       failover was suspended.
+ *   <li>Heliograph cannot know of a promotion by hand that is less than {@link #NOTICE_MILLIS} old, or on a server that it cannot reach.
+ *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
+ *       The server then counts as a replaced master.
+ *   <li>During a pause, the leader still turns the ACKs of semi-sync replicas on and off: otherwise restarting the replicas would block
+ *       every commit.
+ *   <li>Pauses and maintenance end by the wall clock of the node that decides.
+ * </ol>
+ */
+final class Safety {
+
+    static final long FENCE_MILLIS = 8_000;
+    static final long NOTICE_MILLIS = 3_000;
+
+    /**
+     * A write that an application was told has succeeded.
+     *
+     * @param isVisible whether a node of the quorum could reach the server
+     * @param isProtected whether it is one that semi-sync must not lose
+     */
+    private record Ack(SimServer.Transaction transaction, boolean isVisible, boolean isProtected) {}
+
+    private final Simulation sim;
+
+    /** The acknowledged writes that the master must have. */
+    private final List<Ack> acks = new ArrayList<>();
+
+    /** The servers that Heliograph has replaced, and the reparent that did so. */
+    private final Map<SimServer, Reparent.Kind> replaced = new LinkedHashMap<>();
+
+    /** Since when the same leader could have observed and fenced each server. */
+    private final long[] observableSince = new long[SimServers.MAX_SERVERS];
+
+    /** When the log last stopped naming each server as the one that may be writable. */
+    private final long[] supersededAt = new long[SimServers.MAX_SERVERS];
+
+    /** The server that was made the master last; null for {@code db1} at the start. */
+    private @Nullable SimServer current;
+
+    private @Nullable SimServer promotedByHand;
+    private long promotedByHandAt;
+    private @Nullable SimServer withoutSemiSync;
+    private long term;
+    private int lostWrites;
+
+    Safety(Simulation sim) {
+        this.sim = sim;
+    }
+
+    private SimServer current() {
+        return current == null ? sim.db(1) : current;
+    }
+
+    /** The acknowledged writes that were lost under an exemption. */
+    int lostWrites() {
+        return lostWrites;
+    }
+
+    int keptWrites() {
+        return acks.size();
+    }
+
+    // ---- applications
+
+    void onAck(SimServer server, SimServer.Transaction transaction) {
+        boolean isProtected = sim.setup.requiredAcks > 0
+                && (server.waitsForAcks() || (sim.cluster().policy().isAutomatic() && server != withoutSemiSync));
+        if (server == current()) {
+            boolean isVisible = sim.nodes.stream().anyMatch(node -> node.reaches(server) && sim.log.isInQuorum(node));
+            acks.add(new Ack(transaction, isVisible, isProtected));
+        } else if (!current().has(transaction)) {
+            lostWrites++;
+            Reparent.Kind kind = replaced.get(server);
+            boolean isFenced = isProtected || sim.setup.hook != Setup.Hook.NONE;
+            sim.check(
+                    kind != Reparent.Kind.SWITCHOVER && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
+                    "S1: " + server + " acknowledges a write after " + current() + " has replaced it");
+        }
+    }
+
+    // ---- statements
+
+    /** The node is about to send a statement of this call. */
+    void onStatement(SimNode node, Call.Execute<?> call) {
+        RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
+        sim.check(
+                !(call.operation() instanceof Operation.Promote) || mayBeWritable(known, call.server()),
+                "S1: " + node + " promotes " + call.server() + ", although its own log does not allow that");
+    }
+
+    private static boolean mayBeWritable(RegisteredCluster cluster, HostPort server) {
+        return cluster.master().address().equals(server) && cluster.isReparenting() && !cluster.isDemoting();
+    }
+
+    /** A fault delays or fails a statement. */
+    void onInterference(SimServer server, long delayMillis) {
+        observableSince[server.index()] = Math.max(observableSince[server.index()], sim.now() + delayMillis);
+    }
+
+    /**
+     * A statement of this node has made a server writable or read-only.
+     *
+     * @param readAt when the node read the status on which it acts
+     */
+    void onWritabilityChanged(SimNode node, SimServer server, long readAt) {
+        if (!server.isWritable()) {
+            sim.check(
+                    server != promotedByHand || readAt < promotedByHandAt || !isAutomatic(),
+                    "S3: " + node + " demotes " + server + ", which the operator has promoted");
+        } else if (mayBeWritable(sim.cluster(), server.address())) {
+            onPromotion(server, sim.reparent());
+        } else {
+            sim.check(
+                    readAt <= supersededAt[server.index()],
+                    "S1: " + node + " promotes " + server
+                            + ", although the log did not allow that when it took the lock");
+            if (server == sim.master()) {
+                adopt(server);
+            }
+        }
+    }
+
+    private boolean isAutomatic() {
+        return !sim.cluster().isReparenting()
+                || sim.reparent().kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                || sim.reparent().phase() == Reparent.Phase.REPOINTING;
+    }
+
+    private void onPromotion(SimServer next, Reparent reparent) {
+        Reparent.Kind kind = reparent.kind();
+        boolean isOperators = kind == Reparent.Kind.MANUAL_FAILOVER || kind == Reparent.Kind.FORCED_FAILOVER;
+        for (SimServer other : sim.writable()) {
+            if (other != next && !isOperators && sim.now() - observableSince[other.index()] > NOTICE_MILLIS) {
+                boolean isOld = other.address().equals(reparent.from());
+                sim.check(
+                        isOld || other.missingOn(next).isEmpty(),
+                        "S3: " + next + " is promoted, but lacks transactions of the writable " + other);
+                sim.check(
+                        other != sim.applications.servedBy() || other.waitingCommits() > 0,
+                        "S1: " + next + " is promoted while " + other + " is reachable, and acknowledges writes");
+            }
+        }
+        if (promotedByHand == null) {
+            checkLoss(next, reparent, isOperators);
+            if (next != current()) {
+                replaced.put(current(), kind);
+            }
+        }
+        if (next.waitsForAcks()) {
+            withoutSemiSync = null;
+        }
+        promotedByHand = null;
+        adopt(next);
+    }
+
+    private void checkLoss(SimServer next, Reparent reparent, boolean isOperators) {
+        List<Ack> lost =
+                acks.stream().filter(ack -> !next.has(ack.transaction())).toList();
+        if (lost.isEmpty()) {
+            return;
+        }
+        String problem = "S2: " + next + " is promoted without " + lost.size() + " acknowledged writes, from "
+                + lost.get(0).transaction();
+        sim.check(reparent.isFailover(), problem);
+        if (!isOperators && sim.setup.requiredAcks > 0) {
+            sim.check(lost.stream().noneMatch(Ack::isProtected), problem);
+            return;
+        }
+        long millis = lost.stream().filter(Ack::isVisible).count() * Applications.WRITE_MILLIS;
+        sim.check(isOperators || millis <= sim.setup.maxDataLossMillis, problem + ", those of " + millis + " ms");
+        sim.check(
+                reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.DATA_LOSS),
+                problem + ", and the timeline reports no loss");
+    }
+
+    /** From now on, this server's writes count, and those that it lacks are lost. */
+    private void adopt(SimServer next) {
+        int before = acks.size();
+        acks.removeIf(ack -> !next.has(ack.transaction()));
+        lostWrites += before - acks.size();
+        replaced.remove(next);
+        current = next;
+    }
+
+    // ---- the operator
+
+    /** The operator has made a server writable. */
+    void onWritableByHand(SimServer server) {
+        if (server != sim.master()) {
+            promotedByHand = server;
+            promotedByHandAt = sim.now();
+            observableSince[server.index()] = sim.now();
+        }
+        replaced.clear();
+        adopt(server);
+    }
+
+    /** The operator has turned semi-sync off on a master, or has made one writable without it. */
+    void onSemiSyncOffByHand(SimServer server) {
+        withoutSemiSync = server;
+    }
+
+    /** A server of another cluster has got this one's address. */
+    void onOtherServerAt(SimServer server) {
+        replaced.remove(server);
+    }
+
+    void onRestore() {
+        replaced.clear();
+        promotedByHand = current() == sim.master() ? null : current();
+        Arrays.fill(observableSince, sim.now());
+        Arrays.fill(supersededAt, sim.now());
+    }
+
+    // ---- the log
+
+    void onCommit(@Nullable SimNode proposer, Command command, RegisteredCluster before) {
+        RegisteredCluster after = sim.cluster();
+        HostPort master = before.master().address();
+        if (mayBeWritable(before, master) && !mayBeWritable(after, master)) {
+            supersededAt[sim.servers.get(master).index()] = sim.now();
+        }
+        if (command instanceof Command.BeginReparent begin && isAutomatic()) {
+            sim.check(
+                    sim.log.state().pausedUntil(before) <= begin.decidedAt(),
+                    "S4: " + proposer + " begins a failover during a pause");
+        } else if (command instanceof Command.PromoteMaster promote && isAutomatic()) {
+            HostPort next = after.master().address();
+            long time = promote.command().decidedAt();
+            sim.check(
+                    next.equals(master)
+                            || !(before.isInMaintenance(master, time) || before.isInMaintenance(next, time)),
+                    "S4: " + next + " replaces " + master + ", although one of them is in maintenance");
+        } else if (command instanceof Command.SetDetectedMaster) {
+            sim.check(
+                    sim.master() == current() || sim.now() - promotedByHandAt < NOTICE_MILLIS,
+                    "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
+        } else if (command instanceof Command.AbortReparent || command instanceof Command.SetMaster) {
+            replaced.clear();
+            if (command instanceof Command.SetMaster && sim.master() != current()) {
+                promotedByHand = null;
+                adopt(sim.master());
+            }
+        }
+        if (sim.master() == promotedByHand) {
+            promotedByHand = null;
+        }
+    }
+
+    void onEffect(SimNode node, Effect effect) {
+        if (effect instanceof Effect.Log line) {
+            sim.check(line.level() != org.slf4j.event.Level.ERROR, node + " logs an error: " + line.message());
+        } else if (effect instanceof Effect.Start start && start.call() instanceof Call.Execute<?> execute) {
+            RegisteredCluster known =
+                    node.state().clusters().get(Simulation.ALIAS).orElseThrow();
+            sim.check(
+                    node.state().pausedUntil(known) <= node.wallMillis()
+                            || known.isReparenting()
+                            || !node.process().holds(execute.guard())
+                            || execute.operation() instanceof Operation.StartReplication
+                            || execute.operation() instanceof Operation.StopReceiver
+                            || execute.operation() instanceof Operation.Fence,
+                    "S4: " + node + " starts " + execute.operation() + " on " + execute.server() + " during a pause");
+        } else if (effect instanceof Effect.Show show
+                && show.status() != null
+                && show.status().readiness() instanceof Readiness.Ready ready) {
+            sim.check(
+                    sim.setup.requiredAcks > 0
+                            || sim.setup.hook != Setup.Hook.NONE
+                            || !ready.warnings().isEmpty(),
+                    "S1: readiness does not warn that nothing can fence an isolated master");
+        }
+    }
+
+    void tick() {
+        SimNode leader = sim.log.leader();
+        for (SimServer server : sim.servers.all()) {
+            if (leader == null
+                    || term != sim.log.term()
+                    || leader.applyLagMillis > 0
+                    || !leader.reaches(server)
+                    || server.isOutOfConnections()
+                    || server.isDiskFull()) {
+                onInterference(server, 0);
+            }
+            if (server.isWritable() && replaced.containsKey(server) && server != sim.master() && !isForgotten(server)) {
+                sim.check(
+                        sim.now() - observableSince[server.index()] < FENCE_MILLIS,
+                        "S4: the replaced master " + server + " has returned, and is not fenced");
+            }
+        }
+        term = sim.log.term();
+    }
+
+    private boolean isForgotten(SimServer server) {
+        Reparent last = sim.cluster().reparentOrNull();
+        return last != null
+                && !server.address().equals(last.from())
+                && !server.address().equals(last.earlierMaster());
+    }
+
+    /** At the end of a history, the published master has every write that no exemption covers. */
+    void checkFinalMaster() {
+        sim.check(
+                acks.stream().allMatch(ack -> sim.master().has(ack.transaction())),
+                "S2: the final master " + sim.master() + " lacks acknowledged writes");
+    }
+}

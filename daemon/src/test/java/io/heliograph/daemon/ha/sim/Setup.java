@@ -1,0 +1,117 @@
+package io.heliograph.daemon.ha.sim;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The cluster that a {@link Simulation} starts with. Servers are numbered from 1, and {@code db1} is the master. */
+final class Setup {
+
+    /** What {@code hooks.pre-failover} does. */
+    enum Hook {
+        NONE,
+        /** Powers the master off. */
+        FENCES,
+        /** Powers the master off, after twelve seconds. */
+        SLOW,
+        FAILS
+    }
+
+    final List<String> versions = new ArrayList<>();
+    final List<Integer> dataCentres = new ArrayList<>();
+    final Set<Integer> noPromote = new TreeSet<>();
+    final Set<Integer> delayed = new TreeSet<>();
+    final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
+    int requiredAcks;
+    long maxDataLossMillis;
+    boolean isAutomatic = true;
+    boolean isSameDcOnly;
+    boolean hasEvents;
+    boolean truncatesOnRestart;
+    Duration blankAfter = Duration.ZERO;
+    Hook hook = Hook.NONE;
+
+    private Setup(String version, int servers) {
+        for (int i = 0; i < servers; i++) {
+            versions.add(version);
+            dataCentres.add(i % Network.DATA_CENTRES);
+        }
+    }
+
+    /** Lossless automatic failover, with one ACK for each commit. */
+    static Setup semiSync(String version, int servers) {
+        return new Setup(version, servers).requiredAcks(1);
+    }
+
+    /** Automatic failover with a maximum data loss of five seconds. */
+    static Setup asynchronous(String version, int servers) {
+        Setup setup = new Setup(version, servers);
+        setup.maxDataLossMillis = 5_000;
+        return setup;
+    }
+
+    Setup requiredAcks(int count) {
+        requiredAcks = count;
+        return this;
+    }
+
+    Setup manual() {
+        isAutomatic = false;
+        return this;
+    }
+
+    Setup version(int server, String version) {
+        versions.set(server - 1, version);
+        return this;
+    }
+
+    /** Data centres are numbered from 0, like the nodes. */
+    Setup dataCentre(int server, int dataCentre) {
+        dataCentres.set(server - 1, dataCentre);
+        return this;
+    }
+
+    Setup noPromote(int server) {
+        noPromote.add(server);
+        return this;
+    }
+
+    /** The server applies with a delay of an hour, sends no ACKs, and is never promoted. */
+    Setup delayed(int server) {
+        delayed.add(server);
+        return noPromote(server);
+    }
+
+    Setup below(int server, int intermediateMaster) {
+        intermediateMasters.put(server, intermediateMaster);
+        return this;
+    }
+
+    Setup hook(Hook next) {
+        hook = next;
+        return this;
+    }
+
+    /** The master has the scheduled events {@code shop.purge}, and {@code shop.off}, which is disabled. */
+    Setup events() {
+        hasEvents = true;
+        return this;
+    }
+
+    boolean sendsAcks(int server) {
+        return requiredAcks > 0 && !delayed.contains(server) && !intermediateMasters.containsKey(server);
+    }
+
+    @Override
+    public String toString() {
+        return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
+                + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
+                + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
+                + ", events " + hasEvents + ", truncates " + truncatesOnRestart + ", blank after " + blankAfter
+                + ", hook " + hook;
+    }
+}

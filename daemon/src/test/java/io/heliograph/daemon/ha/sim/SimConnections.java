@@ -1,0 +1,259 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and {@code MySqlAdmin}. As with TCP, a
+ * statement that was sent during a partition can still arrive after its sender has timed out.
+ */
+final class SimConnections {
+
+    private static final long PROBE_TIMEOUT_MILLIS = 2_000;
+    private static final long QUERY_TIMEOUT_MILLIS = 3_000;
+    private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
+    private static final long RETRANSMISSION_MILLIS = 60_000;
+
+    private record Monitor(long run, long openedAt) {}
+
+    /** The admin connection to one server. It serves one call at a time. */
+    private static final class Admin {
+        final Deque<Runnable> calls = new ArrayDeque<>();
+
+        long readAt;
+
+        /** From {@link SimServer#lock}; 0 while it is closed. */
+        long session;
+    }
+
+    private final Simulation sim;
+    private final SimNode node;
+    private final SimNode.Process process;
+    private final Monitor[] monitors = new Monitor[SimServers.MAX_SERVERS];
+    private final Map<SimServer, Admin> admins = new HashMap<>();
+
+    SimConnections(Simulation sim, SimNode node, SimNode.Process process) {
+        this.sim = sim;
+        this.node = node;
+        this.process = process;
+    }
+
+    /** Whether a packet gets a response, if only a reset. */
+    private boolean responds(SimServer server) {
+        return sim.network.isConnected(Network.host(node), Network.host(server))
+                && (server.isRunning() || server.state() == SimServer.State.KILLED);
+    }
+
+    /** Sends a query, which the server answers with {@code read}. */
+    private <T> void query(SimServer server, long timeoutMillis, Supplier<Outcome<T>> read, Consumer<Outcome<T>> done) {
+        long start = sim.now();
+        Runnable timeOut = () -> process.run(() -> done.accept(
+                process.hasStalledSince(start)
+                        ? Outcome.failed(Outcome.State.NOT_SENT, "this node stalled during the probe")
+                        : Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
+        sim.await(
+                sim.latency(server),
+                () -> responds(server),
+                start + timeoutMillis,
+                () -> {
+                    Outcome<T> outcome = server.isRunning()
+                            ? read.get()
+                            : Outcome.failed(Outcome.State.UNREACHABLE, "connection refused");
+                    process.after(sim.latency(server), () -> done.accept(outcome));
+                },
+                timeOut);
+    }
+
+    private static <T> Outcome<T> tooManyConnections() {
+        return Outcome.failed(Outcome.State.ERROR, "Too many connections");
+    }
+
+    // ---- monitoring
+
+    void probe(SimServer server, Duration maxAge, Consumer<Outcome<ServerStatus>> done) {
+        Monitor known = monitors[server.index()];
+        boolean isOpen = known != null && sim.now() - known.openedAt() < maxAge.toMillis();
+        long openedAt = isOpen ? known.openedAt() : sim.now();
+        query(
+                server,
+                PROBE_TIMEOUT_MILLIS,
+                () -> {
+                    if (isOpen && known.run() != server.run()) {
+                        return Outcome.failed(Outcome.State.UNREACHABLE, "connection reset");
+                    }
+                    return !isOpen && server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.probe());
+                },
+                (Outcome<ServerStatus> outcome) -> {
+                    monitors[server.index()] = outcome.result()
+                            .map(status -> new Monitor(Long.parseLong(status.run()), openedAt))
+                            .orElse(null);
+                    done.accept(outcome);
+                });
+    }
+
+    void disconnect(SimServer server) {
+        monitors[server.index()] = null;
+    }
+
+    /** The servers whose monitoring connection was reset since the last call. */
+    List<HostPort> closedByServers() {
+        List<HostPort> closed = List.of();
+        for (SimServer server : sim.servers.all()) {
+            Monitor monitor = monitors[server.index()];
+            if (monitor != null && (!server.isRunning() || monitor.run() != server.run()) && responds(server)) {
+                disconnect(server);
+                closed = Stream.concat(closed.stream(), Stream.of(server.address()))
+                        .toList();
+            }
+        }
+        return closed;
+    }
+
+    void readDisabledEvents(SimServer server, Consumer<Outcome<Set<String>>> done) {
+        query(
+                server,
+                QUERY_TIMEOUT_MILLIS,
+                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.disabledEvents()),
+                done);
+    }
+
+    // ---- admin connections
+
+    private <T> void enqueue(Admin admin, Consumer<Consumer<Outcome<T>>> call, Consumer<Outcome<T>> done) {
+        admin.calls.add(() -> call.accept(outcome -> {
+            if (outcome.state() == Outcome.State.UNREACHABLE) {
+                admin.session = 0;
+            }
+            done.accept(outcome);
+            admin.calls.remove();
+            if (!admin.calls.isEmpty()) {
+                admin.calls.element().run();
+            }
+        }));
+        if (admin.calls.size() == 1) {
+            admin.calls.element().run();
+        }
+    }
+
+    void readLocked(SimServer server, Consumer<Outcome<ServerStatus>> done) {
+        Admin admin = admins.computeIfAbsent(server, unused -> new Admin());
+        enqueue(admin, end -> query(server, QUERY_TIMEOUT_MILLIS, () -> lockAndRead(server, admin), end), done);
+    }
+
+    private Outcome<ServerStatus> lockAndRead(SimServer server, Admin admin) {
+        if (admin.session == 0) {
+            if (server.isOutOfConnections()) {
+                return tooManyConnections();
+            }
+            admin.session = server.lock();
+        } else if (!server.isLockedBy(admin.session)) {
+            return Outcome.failed(Outcome.State.UNREACHABLE, "the connection is lost");
+        }
+
+        admin.readAt = sim.now();
+        return Outcome.ok(server.status());
+    }
+
+    void release() {
+        admins.values().forEach(admin -> admin.session = 0);
+        admins.clear();
+    }
+
+    <T> void execute(Call.Execute<T> call, Consumer<Outcome<T>> done) {
+        SimServer server = sim.servers.get(call.server());
+        Admin admin = admins.computeIfAbsent(server, unused -> new Admin());
+        enqueue(admin, end -> new Running<>(call, server, admin, end).send(), done);
+    }
+
+    /** An operation in progress: the node sends a statement, the server runs it, and the response returns. */
+    private final class Running<T> {
+        private final Call.Execute<T> call;
+        private final SimServer server;
+        private final Admin admin;
+        private final Consumer<Outcome<T>> done;
+        private final SimExecution<T> execution;
+        private final long readAt;
+        private long statements;
+        private boolean isDone;
+
+        Running(Call.Execute<T> call, SimServer server, Admin admin, Consumer<Outcome<T>> done) {
+            this.call = call;
+            this.server = server;
+            this.admin = admin;
+            this.done = done;
+            this.readAt = admin.readAt;
+            this.execution = new SimExecution<>(server, admin.session, call.operation());
+        }
+
+        void send() {
+            if (admin.session == 0 || !process.holds(call.guard())) {
+                finish(Outcome.failed(Outcome.State.NOT_SENT, "the operation has been superseded"));
+                return;
+            }
+            long statement = ++statements;
+            Simulation.Interference fault = sim.interference.apply(server, execution.statement());
+            sim.safety.onStatement(node, call);
+            if (!fault.equals(Simulation.Interference.NONE)) {
+                sim.safety.onInterference(
+                        server, fault.losesResponse() ? STATEMENT_TIMEOUT_MILLIS : fault.delayMillis());
+            }
+            boolean isDemote = call.operation() instanceof Operation.Demote;
+            process.after(isDemote ? QUERY_TIMEOUT_MILLIS : STATEMENT_TIMEOUT_MILLIS, () -> {
+                if (statement == statements) {
+                    finish(Outcome.failed(Outcome.State.UNREACHABLE, "no response"));
+                }
+            });
+            deliver(sim.latency(server) + fault.delayMillis(), fault);
+        }
+
+        private void deliver(long delay, Simulation.Interference fault) {
+            sim.await(delay, () -> responds(server), sim.now() + RETRANSMISSION_MILLIS, () -> arrive(fault), () -> {});
+        }
+
+        private void arrive(Simulation.Interference fault) {
+            boolean wasWritable = server.isWritable();
+            if (!execution.isWaiting()) {
+                sim.trace(node + " -> " + server + ": " + execution.statement());
+            }
+            Optional<Outcome<T>> outcome = fault.isError()
+                    ? Optional.of(Outcome.failed(Outcome.State.ERROR, "an injected error"))
+                    : execution.step();
+            if (wasWritable != server.isWritable()) {
+                sim.safety.onWritabilityChanged(node, server, readAt);
+            }
+            if (outcome.isEmpty() && execution.isWaiting()) {
+                deliver(Simulation.TICK_MILLIS, fault);
+            } else if (!fault.losesResponse()) {
+                process.after(sim.latency(server), () -> {
+                    if (!isDone) {
+                        outcome.ifPresentOrElse(this::finish, this::send);
+                    }
+                });
+            }
+        }
+
+        private void finish(Outcome<T> outcome) {
+            if (!isDone) {
+                isDone = true;
+                if (outcome.state() != Outcome.State.OK) {
+                    sim.trace(node + " -> " + server + ": " + outcome.state() + ", " + outcome.message());
+                }
+                done.accept(outcome);
+            }
+        }
+    }
+}

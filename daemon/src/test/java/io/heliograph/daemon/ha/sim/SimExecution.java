@@ -1,0 +1,229 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** One {@link Operation} on a {@link SimServer}, as the statements that {@code MySqlAdmin} sends. It can be abandoned between any two. */
+public final class SimExecution<T> {
+
+    private static final long LOCK_WAIT_MILLIS = 1_000;
+    private static final long READ_ONLY_LOCK_DELAY_MILLIS = 200;
+    private static final long FENCE_WAIT_MILLIS = 10_000;
+    private static final long QUERY_TIMEOUT_MILLIS = 3_000;
+    private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
+
+    /**
+     * @param isDone polled after {@code begin}, until the statement returns
+     * @param onTimeout runs if it has not returned after {@code timeoutMillis}
+     */
+    private record Statement(
+            String text, Runnable begin, BooleanSupplier isDone, long timeoutMillis, Runnable onTimeout) {}
+
+    private final SimServer server;
+    private final long session;
+    private final Deque<Statement> statements = new ArrayDeque<>();
+    private Object result = true;
+    private @Nullable Outcome<T> failure;
+    private long waitingSince = -1;
+    private boolean isCommitted;
+
+    /**
+     * @param session from {@link SimServer#lock}
+     */
+    public SimExecution(SimServer server, long session, Operation<T> operation) {
+        this.server = server;
+        this.session = session;
+        if (operation instanceof Operation.Demote) {
+            demote();
+        } else if (operation instanceof Operation.Fence) {
+            fence();
+        } else if (operation instanceof Operation.StopReceiver) {
+            add("stop replica io_thread", server::stopReceiver);
+            add("disable ACKs", () -> server.setSendsAcks(false));
+        } else if (operation instanceof Operation.StartApplier) {
+            add("start replica sql_thread", () -> start(server::startApplier));
+        } else if (operation instanceof Operation.Promote promote) {
+            promote(promote);
+        } else if (operation instanceof Operation.Repoint repoint) {
+            repoint(repoint);
+        } else if (operation instanceof Operation.StartReplication start) {
+            if (start.sendsAcks()) {
+                add("stop replica io_thread", server::stopReceiver);
+                add("enable ACKs", () -> server.setSendsAcks(true));
+            }
+            add("start replica", () -> start(server::startReplication));
+        } else if (operation instanceof Operation.SetSemiSync set) {
+            add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
+        } else if (operation instanceof Operation.WriteMarker) {
+            commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
+            add("read the position", () -> result = server.status().executed());
+        } else if (operation instanceof Operation.FindCommittingClient) {
+            add("read the process list", () -> result = server.committingClient());
+        } else if (operation instanceof Operation.EnableEvents enable) {
+            enableEvents(enable.disabled());
+        } else {
+            throw new IllegalArgumentException("the model lacks " + operation);
+        }
+    }
+
+    private void demote() {
+        for (String event : server.enabledEvents()) {
+            commit("disable " + event, STATEMENT_TIMEOUT_MILLIS, () -> server.alterEvent(event, false, false));
+        }
+        statements.add(new Statement("set read_only", server::beginReadOnly, this::isReadOnly, LOCK_WAIT_MILLIS, () -> {
+            server.cancelReadOnly();
+            fail(Outcome.State.ERROR, "a long-running statement blocks it");
+        }));
+    }
+
+    private void fence() {
+        statements.add(new Statement(
+                "set read_only", server::beginReadOnly, this::isReadOnly, READ_ONLY_LOCK_DELAY_MILLIS, () -> {}));
+        add("kill clients", server::killClients);
+        add("disable semi-sync if commits still wait", () -> {
+            if (server.isReadOnlyPending()) {
+                server.setWaitsForAcks(false);
+            }
+        });
+        statements.add(new Statement(
+                "await read_only", () -> {}, this::isReadOnly, FENCE_WAIT_MILLIS, server::cancelReadOnly));
+    }
+
+    private boolean isReadOnly() {
+        return !server.isWritable();
+    }
+
+    private void promote(Operation.Promote promote) {
+        if (server.source() != null) {
+            add("stop replica", server::stopReplication);
+            add("reset replica all", () -> server.changeSource(null));
+        }
+        if (promote.requiredAcks() > 0) {
+            add("disable ACKs", () -> server.setSendsAcks(false));
+            add("set the semi-sync timeout and count", () -> {
+                server.setAckTimeout(promote.ackTimeoutMillis());
+                server.setRequiredAcks(promote.requiredAcks());
+            });
+            add("enable semi-sync", () -> server.setWaitsForAcks(true));
+        }
+        add("set writable", server::setWritable);
+    }
+
+    private void repoint(Operation.Repoint repoint) {
+        SimServer source = server.servers().get(repoint.source());
+        if (server.source() == null) {
+            add("kill clients", server::killClients);
+        } else {
+            add("stop replica", server::stopReplication);
+        }
+        add("compare GTID sets", () -> {
+            if (!source.status().executed().contains(server.status().retrieved().subtract(repoint.errant()))) {
+                fail(Outcome.State.ERROR, "it has transactions that " + repoint.source() + " lacks");
+            }
+        });
+        if (server.waitsForAcks()) {
+            add("kill committing clients", server::killClients);
+            add("disable semi-sync", () -> server.setWaitsForAcks(false));
+        }
+        if (repoint.sendsAcks()) {
+            add("enable ACKs", () -> {
+                server.setSendsAcks(true);
+                if (server.netTimeoutSeconds() > 10) {
+                    server.setNetTimeout(4);
+                }
+            });
+        }
+        add("change source to " + source, () -> {
+            server.changeSource(source);
+            server.setConnectRetry(1_000);
+        });
+        if (repoint.mustStart()) {
+            add("start replica", server::startReplication);
+        }
+    }
+
+    private void enableEvents(@Nullable Set<String> disabled) {
+        if (disabled == null) {
+            add("read the events", () -> result = server.replicatedEvents().isEmpty());
+            return;
+        }
+        add("read the events", () -> {});
+        for (String event : server.replicatedEvents()) {
+            commit(
+                    "enable " + event,
+                    STATEMENT_TIMEOUT_MILLIS,
+                    () -> server.alterEvent(event, true, !disabled.contains(event)));
+        }
+    }
+
+    private void start(Runnable threads) {
+        if (server.source() == null) {
+            fail(Outcome.State.ERROR, "the server is not configured as a replica");
+        } else {
+            threads.run();
+        }
+    }
+
+    private void add(String text, Runnable action) {
+        statements.add(new Statement(text, action, () -> true, 0, () -> {}));
+    }
+
+    /** A statement that is written to the binary log, and so waits for semi-sync ACKs. */
+    private void commit(String text, long timeoutMillis, Runnable change) {
+        Runnable begin = () -> {
+            isCommitted = false;
+            if (server.writeAsAdmin(transaction -> isCommitted = true)) {
+                change.run();
+            }
+        };
+        statements.add(new Statement(
+                text, begin, () -> isCommitted, timeoutMillis, () -> fail(Outcome.State.ERROR, "commits are blocked")));
+    }
+
+    private void fail(Outcome.State state, String message) {
+        failure = Outcome.failed(state, message);
+    }
+
+    /** The statement that {@link #step} begins or waits for. */
+    public String statement() {
+        return statements.element().text();
+    }
+
+    /** Whether a statement has begun, and has not returned. */
+    public boolean isWaiting() {
+        return waitingSince >= 0;
+    }
+
+    /** Runs the next statement, or checks whether the waiting one has returned. Returns the outcome after the last one, or a failure. */
+    @SuppressWarnings("unchecked") // each operation sets a result of its own type
+    public Optional<Outcome<T>> step() {
+        if (!server.isRunning() || !server.isLockedBy(session)) {
+            return Optional.of(Outcome.failed(Outcome.State.UNREACHABLE, "the connection is lost"));
+        }
+        Statement next = Objects.requireNonNull(statements.peek(), "the operation has ended");
+        long now = server.servers().now();
+        if (!isWaiting()) {
+            waitingSince = now;
+            next.begin().run();
+        }
+        if (!next.isDone().getAsBoolean()) {
+            if (now - waitingSince < next.timeoutMillis()) {
+                return Optional.empty();
+            }
+            next.onTimeout().run();
+        }
+        waitingSince = -1;
+        statements.remove();
+        if (failure != null) {
+            return Optional.of(failure);
+        }
+        return statements.isEmpty() ? Optional.of(Outcome.ok((T) result)) : Optional.empty();
+    }
+}

@@ -1,0 +1,313 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.control.Query;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.fsm.CommandResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** The operator. A command line becomes the Raft command that the API would append, or a statement on a server. */
+final class SimOperator {
+
+    private static final String ALIAS = Simulation.ALIAS;
+    private static final Pattern MYSQL = Pattern.compile("mysql -h (\\S+) -P (\\d+) -e '(.*)'");
+
+    /** The status does not offer this one as its command, because the operator is to check the server's data first. */
+    private static final Pattern ACKNOWLEDGE = Pattern.compile("heliograph acknowledge orders --server \\S+");
+
+    private final Simulation sim;
+
+    /** Whether the operator has taken over the servers, so that Heliograph does not promise to repoint them. */
+    boolean mustTidy;
+
+    /** Why the last switchover or failover was refused. */
+    List<Blocker> refusal = List.of();
+
+    SimOperator(Simulation sim) {
+        this.sim = sim;
+    }
+
+    private long wallMillis() {
+        SimNode leader = sim.log.leader();
+        return (leader == null ? sim.nodes.get(0) : leader).wallMillis();
+    }
+
+    private boolean commit(Command command) {
+        return sim.log.leader() != null && sim.log.commit(null, command) instanceof CommandResult.Done;
+    }
+
+    private Command.SetMaster setMaster(HostPort master) {
+        return new Command.SetMaster(
+                ALIAS, Simulation.PREFIX, new Master(master, "", ""), null, true, "", wallMillis(), 0);
+    }
+
+    // ---- settings
+
+    void addCluster() {
+        Setup setup = sim.setup;
+        Map<HostPort, String> dataCentres = new HashMap<>();
+        sim.servers.all().forEach(each -> dataCentres.put(each.address(), "dc" + setup.dataCentres.get(each.index())));
+        ClusterSettings settings = new ClusterSettings(
+                Monitoring.Kind.MYSQL,
+                addresses(server -> true),
+                setup.isAutomatic ? automatic() : FailoverPolicy.manual(addresses(setup.noPromote::contains)),
+                new Placement(dataCentres, List.of(), setup.isSameDcOnly));
+        sim.log.commit(null, new Command.AddCluster(setMaster(sim.db(1).address())));
+        sim.log.commit(null, new Command.ConfigureCluster(ALIAS, sim.db(1).address(), null, settings));
+    }
+
+    private List<HostPort> addresses(Predicate<Integer> number) {
+        return sim.servers.all().stream()
+                .filter(each -> number.test(each.index() + 1))
+                .map(SimServer::address)
+                .toList();
+    }
+
+    private FailoverPolicy automatic() {
+        Setup setup = sim.setup;
+        List<HostPort> noPromote = addresses(setup.noPromote::contains);
+        return setup.requiredAcks == 0
+                ? FailoverPolicy.asynchronous(setup.maxDataLossMillis, noPromote)
+                : FailoverPolicy.lossless(
+                        new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
+                        noPromote);
+    }
+
+    boolean configure(UnaryOperator<ClusterSettings> change) {
+        ClusterSettings current = sim.cluster().settings().orElseThrow();
+        return commit(new Command.ConfigureCluster(ALIAS, sim.master().address(), current, change.apply(current)));
+    }
+
+    private boolean place(UnaryOperator<Placement> change) {
+        return configure(each ->
+                new ClusterSettings(each.kind(), each.servers(), each.policy(), change.apply(each.placement())));
+    }
+
+    void prefer(SimServer server) {
+        place(each -> new Placement(each.dataCentres(), List.of(server.address()), each.isSameDcOnly()));
+    }
+
+    /** The API refuses unless semi-sync works on the master, and on all replicas that are to send ACKs. */
+    private boolean enableAutomaticFailover() {
+        SimServer master = sim.master();
+        boolean isSound = master.waitsForAcks()
+                && master.semiSyncReplicas(0)
+                        == automatic().semiSync().servers().size() - 1;
+        return isSound && configure(each -> each.withPolicy(automatic()));
+    }
+
+    /**
+     * Pauses automatic failover, or puts a server into maintenance.
+     *
+     * @param millis 0 resumes
+     */
+    boolean pause(@Nullable SimServer server, long millis) {
+        long now = wallMillis();
+        sim.trace("the operator pauses " + (server == null ? "the cluster" : server) + " for " + millis + " ms");
+        HostPort address = server == null ? null : server.address();
+        return commit(new Command.Pause(ALIAS, address, millis == 0 ? 0 : now + millis, now, ""));
+    }
+
+    void restore(byte[] backup) {
+        sim.trace("the operator restores the group");
+        mustTidy = true;
+        sim.log.restore(backup);
+    }
+
+    // ---- command lines
+
+    /** Runs the command that the status shows, or else the one in its message. If that is refused, does what the refusal says. */
+    boolean follow(ClusterStatus status) {
+        Matcher inMessage = ACKNOWLEDGE.matcher(status.message());
+        String command = inMessage.find() ? inMessage.group() : status.command();
+        refusal = List.of();
+        if (run(command)) {
+            return true;
+        }
+        for (Blocker blocker : refusal) {
+            String next = blocker.message().endsWith("add --force") ? command + " --force" : blocker.command();
+            if (run(next)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns false if the command is refused, or only prints something. */
+    boolean run(String command) {
+        if (command.isEmpty() || command.startsWith("heliograph cluster show") || sim.log.leader() == null) {
+            return false;
+        }
+        sim.trace("$ " + command);
+        Matcher mysql = MYSQL.matcher(command);
+        if (mysql.matches()) {
+            return execute(sim.servers.get(HostPort.parse(mysql.group(1) + ":" + mysql.group(2))), mysql.group(3));
+        }
+        List<String> words = List.of(command.split(" "));
+        HostPort server = option(words, "--server");
+        return switch (words.get(1)) {
+            case "switchover", "failover" -> reparent(words);
+            case "abort" -> {
+                mustTidy |= sim.cluster().isReparenting();
+                yield commit(new Command.AbortReparent(ALIAS, wallMillis()));
+            }
+            case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, server));
+            case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, server, 0, wallMillis(), ""));
+            case "publish" -> {
+                mustTidy = true;
+                yield commit(setMaster(HostPort.parse(words.get(3))));
+            }
+            default -> switch (command.replace("heliograph cluster configure " + ALIAS + " ", "")) {
+                case "--auto-failover" -> enableAutomaticFailover();
+                case "--no-same-dc-only" -> place(each -> new Placement(each.dataCentres(), each.preferred(), false));
+                default -> throw new IllegalArgumentException("the operator does not know the command " + command);
+            };
+        };
+    }
+
+    private static @Nullable HostPort option(List<String> words, String name) {
+        return words.contains(name) ? HostPort.parse(words.get(words.indexOf(name) + 1)) : null;
+    }
+
+    /** The API's checks, on the leader. Those that need further queries, such as for privileges, always pass. */
+    private boolean reparent(List<String> words) {
+        SimNode node = sim.leader();
+        RegisteredCluster cluster = sim.cluster();
+        HostPort candidate = option(words, "--candidate");
+        Preflight preflight = new Preflight(
+                cluster,
+                words.get(1).equals("failover")
+                        ? Preflight.Request.failover(candidate, words.contains("--force"), "")
+                        : Preflight.Request.switchover(candidate, Set.of(), ""),
+                address -> probe(node, sim.servers.get(address)),
+                statuses -> node.ask(new Query.Names(cluster, statuses)),
+                node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),
+                wallMillis());
+        refusal = preflight.blockers();
+        if (!refusal.isEmpty()) {
+            sim.trace("refused: " + refusal.stream().map(Blocker::text).toList());
+            return false;
+        }
+        return commit(new Command.BeginReparent(ALIAS, cluster.revision().value(), preflight.reparent(), wallMillis()));
+    }
+
+    private static Outcome<ServerStatus> probe(SimNode node, SimServer server) {
+        if (!node.reaches(server)) {
+            return Outcome.failed(Outcome.State.UNREACHABLE, "no response");
+        }
+        return server.isOutOfConnections()
+                ? Outcome.failed(Outcome.State.ERROR, "Too many connections")
+                : Outcome.ok(server.status());
+    }
+
+    // ---- servers
+
+    private boolean execute(SimServer server, String statement) {
+        if (!server.isRunning()) {
+            return false;
+        }
+        if (statement.equals("stop replica; reset replica all; set global read_only = 0")) {
+            server.changeSource(null);
+            makeWritable(server);
+        } else if (statement.equals("set global read_only = 0")) {
+            makeWritable(server);
+        } else if (statement.equals("set global read_only = 1")) {
+            server.killClients();
+            server.beginReadOnly();
+        } else if (statement.matches("set global rpl_semi_sync_(source|master)_enabled = 0")) {
+            sim.safety.onSemiSyncOffByHand(server);
+            server.setWaitsForAcks(false);
+        } else {
+            throw new IllegalArgumentException("the operator does not know the statement " + statement);
+        }
+        mustTidy = true;
+        return true;
+    }
+
+    private void makeWritable(SimServer server) {
+        server.setWritable();
+        sim.safety.onWritableByHand(server);
+        sim.safety.onSemiSyncOffByHand(server);
+    }
+
+    /** Promotes a replica without Heliograph, and without semi-sync. */
+    void promoteByHand(SimServer next, boolean repointsOthers) {
+        if (!next.isRunning()) {
+            return;
+        }
+        sim.trace("the operator promotes " + next + (repointsOthers ? ", and repoints the others" : ""));
+        mustTidy = true;
+        next.changeSource(null);
+        next.setWaitsForAcks(false);
+        makeWritable(next);
+        for (SimServer other : sim.servers.all()) {
+            if (repointsOthers && other != next && other.isRunning() && other.source() != null) {
+                other.changeSource(next);
+                other.startReplication();
+            }
+        }
+    }
+
+    /** Rebuilds the servers that have errant transactions, and repoints the others if that is the operator's job. */
+    boolean repairServers() {
+        SimServer master = sim.master();
+        if (!master.isWritable() || !master.isRunning()) {
+            return false;
+        }
+        boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
+        boolean hasRepaired = false;
+        for (SimServer each : sim.servers.all()) {
+            boolean sendsAcks = sim.setup.sendsAcks(each.index() + 1);
+            if (each == master) {
+                continue;
+            }
+            if (each.hasMoreThan(master)) {
+                sim.trace("the operator rebuilds " + each);
+                each.rebuildFrom(master);
+                hasRepaired = true;
+            } else if (isTidying
+                    && (each.isWritable()
+                            || each.waitsForAcks()
+                            || !each.replicatesFrom(master)
+                            || (sendsAcks && (!each.isAcknowledging() || each.source() != master)))) {
+                sim.trace("the operator repoints " + each);
+                hasRepaired = true;
+            } else {
+                continue;
+            }
+            each.killClients();
+            each.setWaitsForAcks(false);
+            each.beginReadOnly();
+            each.setSendsAcks(sendsAcks);
+            each.changeSource(master);
+            each.startReplication();
+        }
+        if (isTidying && sim.setup.requiredAcks > 0 && !master.waitsForAcks()) {
+            sim.trace("the operator enables semi-sync on " + master);
+            master.setRequiredAcks(sim.setup.requiredAcks);
+            master.setWaitsForAcks(true);
+            hasRepaired = true;
+        }
+        return hasRepaired;
+    }
+}

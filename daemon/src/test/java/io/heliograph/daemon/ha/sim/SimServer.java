@@ -1,0 +1,901 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
+import io.heliograph.net.HostPort;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A model of one MySQL or MariaDB server with GTID replication, configured as {@code docs/how-to/failover.md} asks: it starts read-only,
+ * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
+ * {@link SimExecution} composes Heliograph's operations from them.
+ *
+ * <p>Not modelled: SQL text, privileges, purged binary logs, replication filters, several MariaDB domains, and partial transactions.
+ */
+public final class SimServer {
+
+    public static final String MARIADB = "10.11.18-MariaDB";
+    public static final String MYSQL = "8.0.33";
+    public static final String NEWER_MARIADB = "11.4.5-MariaDB";
+    public static final String NEWER_MYSQL = "8.4.2";
+
+    /** A probe reports blocked writes once the master's position has not changed for this long. */
+    private static final long BLOCKED_WRITES_MILLIS = 5_000;
+
+    private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
+
+    /**
+     * @param id unique in the cluster, unlike a GTID, which MariaDB reuses after it has truncated its binary log
+     * @param origin the index of the server that committed it first
+     * @param number the sequence number of its GTID
+     */
+    public record Transaction(int id, int origin, long number, long time) {}
+
+    /** How the server appears on the network. */
+    public enum State {
+        RUNNING,
+        /** The process is stopped, and continues later. Connections stay open, and get no response. */
+        FROZEN,
+        /** The process has ended. Its connections are reset, and new ones are refused. */
+        KILLED,
+        /** The host is off: nothing responds. */
+        POWERED_OFF
+    }
+
+    private enum Receiver {
+        STOPPED,
+        CONNECTING,
+        CONNECTED
+    }
+
+    private enum EventState {
+        ENABLED,
+        DISABLED,
+        REPLICA_SIDE_DISABLED
+    }
+
+    /** A transaction that is in the binary log, and waits for semi-sync ACKs (AFTER_SYNC). */
+    private static final class Commit {
+        final Transaction transaction;
+        final BitSet acks = new BitSet();
+
+        /** Null once the client is killed. */
+        @Nullable
+        Consumer<Transaction> client;
+
+        Commit(Transaction transaction, Consumer<Transaction> client) {
+            this.transaction = transaction;
+            this.client = client;
+        }
+    }
+
+    private final SimServers servers;
+    private final int index;
+    private final HostPort address;
+    private final String version;
+    private final boolean isMariaDb;
+
+    // on disk
+    private final List<Transaction> binlog = new ArrayList<>();
+    private final BitSet data = new BitSet();
+    private final long[] logged = new long[SimServers.MAX_SERVERS];
+    private final long[] committed = new long[SimServers.MAX_SERVERS];
+    private final Deque<Transaction> relayLog = new ArrayDeque<>();
+    private final long[] retrieved = new long[SimServers.MAX_SERVERS];
+    private final Map<String, EventState> events = new TreeMap<>();
+    private @Nullable Transaction lastApplied;
+    private @Nullable Transaction lastReceived;
+    private @Nullable SimServer source;
+    private long connectRetryMillis = DEFAULT_CONNECT_RETRY_MILLIS;
+    private long delayMillis;
+    private int starts = 1;
+
+    // the process
+    private State state = State.RUNNING;
+    private long run = 1_700_000_000;
+    private boolean isWritable;
+    private boolean isReadOnlyPending;
+    private long lockOwner;
+    private long clientGeneration;
+    private long lastCommitTime;
+
+    // as a master
+    private final List<Commit> waiting = new ArrayList<>();
+    private boolean waitsForAcks;
+    private boolean hasFallenBack;
+    private int requiredAcks = 1;
+    private long ackTimeoutMillis = SimServers.DAY_MILLIS;
+
+    // as a replica
+    private Receiver receiver = Receiver.STOPPED;
+    private boolean isApplying;
+    private boolean sendsAcks;
+    private boolean isReceiverSemiSync;
+    private int netTimeoutSeconds = 4;
+    private long sourceRun;
+    private String sourceId = "";
+    private int sourcePosition;
+    private long lastHeard;
+    private long nextConnect;
+    private String receiverError = "";
+    private String applierError = "";
+
+    // faults and options
+    private boolean isOutOfConnections;
+    private long diskFullSince = -1;
+    private boolean isApplierBlocked;
+    private boolean isApplierBroken;
+    private boolean hasLongStatement;
+    private boolean truncatesOnRestart;
+    private long receiveLagMillis;
+    private String committingClient = "";
+
+    private @Nullable Map<String, String> settings;
+
+    SimServer(SimServers servers, int index, HostPort address, String version) {
+        this.servers = servers;
+        this.index = index;
+        this.address = address;
+        this.version = version;
+        this.isMariaDb = version.contains("MariaDB");
+    }
+
+    public HostPort address() {
+        return address;
+    }
+
+    int index() {
+        return index;
+    }
+
+    public boolean isMariaDb() {
+        return isMariaDb;
+    }
+
+    public State state() {
+        return state;
+    }
+
+    public boolean isRunning() {
+        return state == State.RUNNING;
+    }
+
+    /** Changes with every restart. */
+    long run() {
+        return run;
+    }
+
+    @Override
+    public String toString() {
+        return address.host();
+    }
+
+    // ---- applications
+
+    /** Commits a transaction whose outcome no client awaits. */
+    public boolean write() {
+        return write(transaction -> {});
+    }
+
+    /**
+     * Commits a transaction of an application.
+     *
+     * @param client is told when the commit returns successfully, which may be never
+     * @return false if the server rejects it, or it hangs before it reaches the binary log
+     */
+    public boolean write(Consumer<Transaction> client) {
+        return isWritable && !isReadOnlyPending && writeAsAdmin(client);
+    }
+
+    /** Commits despite {@code read_only}. On a replica, that is an errant transaction. */
+    public boolean writeAsAdmin(Consumer<Transaction> client) {
+        if (!isRunning() || isDiskFull()) {
+            return false;
+        }
+        long last = isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[index];
+        Transaction transaction = new Transaction(servers.nextTransactionId(), index, last + 1, servers.now());
+        log(transaction);
+        waiting.add(new Commit(transaction, client));
+        completeCommits();
+        return true;
+    }
+
+    private void log(Transaction transaction) {
+        binlog.add(transaction);
+        data.set(transaction.id());
+        logged[transaction.origin()] = transaction.number();
+    }
+
+    void completeCommits() {
+        if (!isRunning()) {
+            return;
+        }
+        if (hasFallenBack) {
+            hasFallenBack = semiSyncReplicas(binlog.size()) < requiredAcks;
+        }
+        while (!waiting.isEmpty()) {
+            Commit first = waiting.get(0);
+            if (waitsForAcks && !hasFallenBack && first.acks.cardinality() < requiredAcks) {
+                if (servers.now() - first.transaction.time() < ackTimeoutMillis) {
+                    break;
+                }
+                hasFallenBack = true;
+            }
+            complete(waiting.remove(0));
+        }
+        if (isReadOnlyPending && waiting.isEmpty() && !hasLongStatement && !(isDiskFull() && isWritable)) {
+            isReadOnlyPending = false;
+            isWritable = false;
+        }
+    }
+
+    private void complete(Commit commit) {
+        committed[index] = commit.transaction.number();
+        lastCommitTime = servers.now();
+        if (commit.client != null) {
+            commit.client.accept(commit.transaction);
+        }
+    }
+
+    /** The number of connected semi-sync replicas that have read this many transactions of the binary log. */
+    int semiSyncReplicas(int position) {
+        int count = 0;
+        for (SimServer each : servers.all()) {
+            count += each.isConnectedTo(this) && each.isReceiverSemiSync && each.sourcePosition >= position ? 1 : 0;
+        }
+        return count;
+    }
+
+    /** Whether the transaction is in its binary log. */
+    public boolean has(Transaction transaction) {
+        return data.get(transaction.id());
+    }
+
+    /** Whether the transaction is in its binary log or its relay log. */
+    public boolean hasReceived(Transaction transaction) {
+        return has(transaction) || relayLog.contains(transaction);
+    }
+
+    /** The transactions of its binary log that the other server's lacks, oldest first. */
+    public List<Transaction> missingOn(SimServer other) {
+        return binlog.stream().filter(each -> !other.has(each)).toList();
+    }
+
+    public boolean isWritable() {
+        return isWritable;
+    }
+
+    /** The number of commits that wait for a semi-sync ACK. */
+    public int waitingCommits() {
+        return waiting.size();
+    }
+
+    /** Changes whenever the connections of applications are closed. */
+    public long clientGeneration() {
+        return clientGeneration;
+    }
+
+    // ---- replication
+
+    void replicate() {
+        if (isRunning() && source != null) {
+            receive(source);
+            apply();
+        }
+    }
+
+    private void receive(SimServer from) {
+        long now = servers.now();
+        boolean hasRoute = servers.isConnected(this, from);
+        if (receiver == Receiver.CONNECTED) {
+            boolean isReset = from.state == State.KILLED || (from.isRunning() && from.run != sourceRun);
+            if ((hasRoute && isReset) || now - lastHeard >= netTimeoutSeconds * 1000L) {
+                reconnect();
+            }
+        }
+        if (!hasRoute || !from.isRunning()) {
+            if (receiver == Receiver.CONNECTING && now >= nextConnect) {
+                failToConnect("Can't connect to server on '" + from.address.host() + "'");
+            }
+            return;
+        }
+        if (receiver == Receiver.CONNECTING && now >= nextConnect) {
+            connect(from);
+        }
+        if (receiver == Receiver.CONNECTED) {
+            lastHeard = now;
+            readBinlog(from);
+        }
+    }
+
+    /** The connection to the source breaks. The first attempt to reconnect follows at once. */
+    public void reconnect() {
+        if (receiver == Receiver.CONNECTED) {
+            receiver = Receiver.CONNECTING;
+            nextConnect = servers.now();
+        }
+    }
+
+    private void failToConnect(String error) {
+        receiverError = error;
+        nextConnect = servers.now() + connectRetryMillis;
+    }
+
+    private void connect(SimServer from) {
+        if (from.isOutOfConnections) {
+            failToConnect("Too many connections");
+            return;
+        }
+        sourceId = from.id();
+        Transaction last = lastReceived;
+        if (isMariaDb && last != null && from.logged[last.origin()] < last.number()) {
+            // MySQL replicates regardless, and stays different
+            receiver = Receiver.STOPPED;
+            receiverError = "Got fatal error 1236 from master: the slave has diverged";
+            return;
+        }
+        receiver = Receiver.CONNECTED;
+        receiverError = "";
+        sourceRun = from.run;
+        sourcePosition = 0;
+    }
+
+    private void readBinlog(SimServer from) {
+        while (sourcePosition < from.binlog.size() && !isDiskFull()) {
+            Transaction next = from.binlog.get(sourcePosition);
+            if (next.number() > Math.max(logged[next.origin()], retrieved[next.origin()])) {
+                if (next.time() + receiveLagMillis > servers.now()) {
+                    break;
+                }
+                relayLog.add(next);
+                retrieved[next.origin()] = next.number();
+                lastReceived = next;
+            }
+            sourcePosition++;
+        }
+        if (isReceiverSemiSync) {
+            // an ACK names a position, and so covers everything before it
+            int firstWaiting = from.binlog.size() - from.waiting.size();
+            for (int i = 0; i < from.waiting.size() && firstWaiting + i < sourcePosition; i++) {
+                from.waiting.get(i).acks.set(index);
+            }
+        }
+    }
+
+    private void apply() {
+        // with the master side of semi-sync on, the applier's own commits wait for ACKs
+        boolean lacksAcks = waitsForAcks && ackTimeoutMillis >= SimServers.DAY_MILLIS && semiSyncReplicas(0) == 0;
+        while (isApplying && !relayLog.isEmpty() && !isApplierBlocked && !isDiskFull() && !lacksAcks) {
+            Transaction next = relayLog.element();
+            if (isApplierBroken) {
+                isApplying = false;
+                applierError = "Duplicate entry '1' for key 'PRIMARY'";
+            } else if (next.time() + delayMillis > servers.now()) {
+                return;
+            } else {
+                log(relayLog.remove());
+                committed[next.origin()] = next.number();
+                lastApplied = next;
+            }
+        }
+    }
+
+    private void discardRelayLog() {
+        relayLog.clear();
+        Arrays.fill(retrieved, 0);
+        lastReceived = lastApplied;
+    }
+
+    boolean isConnectedTo(SimServer other) {
+        return source == other && receiver == Receiver.CONNECTED && isRunning() && sourceRun == other.run;
+    }
+
+    public @Nullable SimServer source() {
+        return source;
+    }
+
+    /** Whether both threads are started. */
+    public boolean isReplicating() {
+        return receiver != Receiver.STOPPED && isApplying;
+    }
+
+    /** Whether its receiver is started, and acknowledges what it receives. */
+    public boolean isAcknowledging() {
+        return receiver != Receiver.STOPPED && isReceiverSemiSync;
+    }
+
+    public boolean waitsForAcks() {
+        return waitsForAcks;
+    }
+
+    /** Whether it replicates from this server, directly or through intermediate masters, and is connected. */
+    boolean replicatesFrom(SimServer master) {
+        SimServer at = this;
+        for (int hops = 0; hops < SimServers.MAX_SERVERS && at != master; hops++) {
+            if (at.source == null || !at.isConnectedTo(at.source) || !at.isApplying) {
+                return false;
+            }
+            at = at.source;
+        }
+        return at == master;
+    }
+
+    /** Whether its binary log or its relay log has a transaction that the other server lacks. */
+    boolean hasMoreThan(SimServer other) {
+        return !missingOn(other).isEmpty() || !relayLog.stream().allMatch(other::has);
+    }
+
+    boolean hasApplierError() {
+        return !applierError.isEmpty();
+    }
+
+    boolean isDelayed() {
+        return delayMillis > 0;
+    }
+
+    /** Whether nothing keeps it from applying its relay log and accepting writes. */
+    boolean isHealthy() {
+        return isRunning() && !isDiskFull() && !isApplierBlocked && !isApplierBroken && !hasApplierError();
+    }
+
+    /** Replaces its data by a copy of the other server's, and restarts it as a server without a source. */
+    void rebuildFrom(SimServer other) {
+        kill();
+        waiting.clear();
+        binlog.clear();
+        data.clear();
+        Arrays.fill(logged, 0);
+        other.binlog.forEach(this::log);
+        System.arraycopy(logged, 0, committed, 0, logged.length);
+        source = null;
+        events.replaceAll((name, was) -> EventState.REPLICA_SIDE_DISABLED);
+        restart(false);
+    }
+
+    // ---- statements
+
+    /** Takes the user-level lock on a new connection. Kills the connection that held it, and so ends its pending statement. */
+    public long lock() {
+        isReadOnlyPending = false;
+        return ++lockOwner;
+    }
+
+    /** Whether the connection that {@link #lock} returned is still open. */
+    public boolean isLockedBy(long session) {
+        return session == lockOwner;
+    }
+
+    /** {@code set global read_only = 0}. */
+    public void setWritable() {
+        isReadOnlyPending = false;
+        isWritable = true;
+        lastCommitTime = servers.now();
+    }
+
+    /** Begins {@code set global read_only = 1}. It waits for running commits and statements, and new writes queue behind it. */
+    public void beginReadOnly() {
+        isReadOnlyPending = isWritable;
+        completeCommits();
+    }
+
+    boolean isReadOnlyPending() {
+        return isReadOnlyPending;
+    }
+
+    /** The pending {@code set global read_only = 1} times out. */
+    void cancelReadOnly() {
+        isReadOnlyPending = false;
+    }
+
+    /** Closes the connections of applications. MariaDB completes their waiting commits locally; on MySQL they keep waiting. */
+    public void killClients() {
+        clientGeneration++;
+        hasLongStatement = false;
+        waiting.forEach(commit -> commit.client = null);
+        while (isMariaDb && !waiting.isEmpty()) {
+            complete(waiting.remove(0));
+        }
+        completeCommits();
+    }
+
+    /** Sets the master side of semi-sync. Disabling it reports every waiting commit as successful. */
+    public void setWaitsForAcks(boolean isEnabled) {
+        waitsForAcks = isEnabled;
+        hasFallenBack = false;
+        settings = null;
+        completeCommits();
+    }
+
+    public void setAckTimeout(long millis) {
+        ackTimeoutMillis = millis;
+        settings = null;
+    }
+
+    /** Ignored by MariaDB, which always needs one ACK. */
+    public void setRequiredAcks(int count) {
+        requiredAcks = isMariaDb ? 1 : count;
+        settings = null;
+    }
+
+    /** Sets the replica side of semi-sync. It takes effect when the receiver thread starts. */
+    public void setSendsAcks(boolean isEnabled) {
+        sendsAcks = isEnabled;
+        settings = null;
+    }
+
+    public void setNetTimeout(int seconds) {
+        netTimeoutSeconds = seconds;
+        settings = null;
+    }
+
+    int netTimeoutSeconds() {
+        return netTimeoutSeconds;
+    }
+
+    public void setConnectRetry(long millis) {
+        connectRetryMillis = millis;
+    }
+
+    public void stopReceiver() {
+        receiver = Receiver.STOPPED;
+    }
+
+    public void stopApplier() {
+        isApplying = false;
+    }
+
+    public void stopReplication() {
+        stopReceiver();
+        stopApplier();
+    }
+
+    public void startReceiver() {
+        if (receiver == Receiver.STOPPED && source != null) {
+            beforeThreadStarts();
+            receiver = Receiver.CONNECTING;
+            receiverError = "";
+            nextConnect = servers.now();
+            isReceiverSemiSync = sendsAcks;
+        }
+    }
+
+    public void startApplier() {
+        if (!isApplying && source != null) {
+            beforeThreadStarts();
+            isApplying = true;
+            applierError = "";
+        }
+    }
+
+    /** With GTIDs, MariaDB discards its relay log when a thread starts while both are stopped. */
+    private void beforeThreadStarts() {
+        if (isMariaDb && receiver == Receiver.STOPPED && !isApplying) {
+            discardRelayLog();
+        }
+    }
+
+    public void startReplication() {
+        startReceiver();
+        startApplier();
+    }
+
+    /**
+     * Stops replication, discards the relay log, and changes the source.
+     *
+     * @param next null for {@code reset replica all}
+     */
+    public void changeSource(@Nullable SimServer next) {
+        stopReplication();
+        if (source == null && !binlog.isEmpty()) {
+            lastApplied = binlog.get(binlog.size() - 1); // master_demote_to_slave
+        }
+        discardRelayLog();
+        source = next;
+        sourceId = "";
+        sourcePosition = 0;
+        receiverError = "";
+        applierError = "";
+    }
+
+    // ---- scheduled events
+
+    /** Creates a scheduled event, {@code schema.name}, on this master and on every other server. */
+    public void createEvent(String name, boolean isEnabled) {
+        servers.all().forEach(each -> each.events.put(name, EventState.REPLICA_SIDE_DISABLED));
+        events.put(name, isEnabled ? EventState.ENABLED : EventState.DISABLED);
+    }
+
+    public Set<String> enabledEvents() {
+        return events(EventState.ENABLED);
+    }
+
+    /** The events that the operator has disabled. */
+    public Set<String> disabledEvents() {
+        return events(EventState.DISABLED);
+    }
+
+    Set<String> replicatedEvents() {
+        return events(EventState.REPLICA_SIDE_DISABLED);
+    }
+
+    private Set<String> events(EventState wanted) {
+        Set<String> names = new TreeSet<>(events.keySet());
+        names.removeIf(name -> events.get(name) != wanted);
+        return names;
+    }
+
+    void alterEvent(String name, boolean isMaster, boolean isEnabled) {
+        events.put(
+                name,
+                !isMaster ? EventState.REPLICA_SIDE_DISABLED : isEnabled ? EventState.ENABLED : EventState.DISABLED);
+    }
+
+    // ---- faults
+
+    public void freeze() {
+        state = isRunning() ? State.FROZEN : state;
+    }
+
+    public void thaw() {
+        state = state == State.FROZEN ? State.RUNNING : state;
+    }
+
+    /** Ends the process, like {@code kill -9}. */
+    public void kill() {
+        stop(State.KILLED);
+    }
+
+    public void powerOff() {
+        stop(State.POWERED_OFF);
+    }
+
+    private void stop(State next) {
+        state = next;
+        isWritable = false;
+        lock();
+        clientGeneration++;
+        waiting.forEach(commit -> commit.client = null);
+        stopReplication();
+    }
+
+    /**
+     * Starts the server, after killing it if it runs.
+     *
+     * @param keepsRelayLog false for {@code relay_log_recovery}; MariaDB never keeps it
+     */
+    public void restart(boolean keepsRelayLog) {
+        kill();
+        if (isMariaDb && truncatesOnRestart) {
+            for (Commit commit : waiting) {
+                binlog.remove(commit.transaction);
+                data.clear(commit.transaction.id());
+            }
+            logged[index] = committed[index];
+        }
+        committed[index] = logged[index];
+        waiting.clear();
+        if (isMariaDb || !keepsRelayLog) {
+            discardRelayLog();
+        }
+        state = State.RUNNING;
+        run = Math.max(run + 1, 1_700_000_000 + servers.now() / 1000);
+        starts++;
+        isOutOfConnections = false;
+        isApplierBlocked = false;
+        hasLongStatement = false;
+        requiredAcks = 1;
+        sourceId = "";
+        setWaitsForAcks(false);
+        setSendsAcks(false);
+        startReplication();
+    }
+
+    /** MariaDB's {@code init_rpl_role = SLAVE}: a restart removes the transactions that were waiting for an ACK. */
+    public void setTruncatesOnRestart(boolean isEnabled) {
+        truncatesOnRestart = isEnabled;
+    }
+
+    /** New connections get error 1040; open ones keep working. */
+    public void setOutOfConnections(boolean isOut) {
+        isOutOfConnections = isOut;
+    }
+
+    public boolean isOutOfConnections() {
+        return isOutOfConnections;
+    }
+
+    /** Commits, the receiver and the applier hang; queries work. */
+    public void setDiskFull(boolean isFull) {
+        diskFullSince = isFull ? servers.now() : -1;
+    }
+
+    boolean isDiskFull() {
+        return diskFullSince >= 0;
+    }
+
+    /** The applier runs, but waits for a lock, as during a backup. */
+    public void setApplierBlocked(boolean isBlocked) {
+        isApplierBlocked = isBlocked;
+    }
+
+    /** The applier stops with an error at the next transaction. */
+    public void setApplierBroken(boolean isBroken) {
+        isApplierBroken = isBroken;
+    }
+
+    /** A statement of an application runs, and delays {@code read_only} until its client is killed. */
+    public void setLongStatement(boolean isRunning) {
+        hasLongStatement = isRunning;
+    }
+
+    /** {@code SQL_Delay}. */
+    public void setDelay(long millis) {
+        delayMillis = millis;
+    }
+
+    /** A slow network: the receiver stays connected, but gets each transaction this much later. */
+    long receiveLagMillis() {
+        return receiveLagMillis;
+    }
+
+    public void setReceiveLag(long millis) {
+        receiveLagMillis = millis;
+    }
+
+    /** Names the MariaDB client that commits despite {@code read_only}; empty for none. */
+    public void setCommittingClient(String client) {
+        committingClient = client;
+    }
+
+    String committingClient() {
+        return isMariaDb ? committingClient : "";
+    }
+
+    // ---- status
+
+    /** What a periodic probe reads: {@link #status}, plus the blocked writes. */
+    public ServerStatus probe() {
+        long now = servers.now();
+        long since = isDiskFull()
+                ? diskFullSince
+                : waiting.isEmpty() ? now : waiting.get(0).transaction.time();
+        if (!isWritable || now - Math.max(since, lastCommitTime) < BLOCKED_WRITES_MILLIS) {
+            return status();
+        }
+        return status().with(new BlockedWrites(
+                isDiskFull() ? BlockedWrites.Cause.FULL_DISK : BlockedWrites.Cause.SEMI_SYNC_ACK,
+                Math.max(1, waiting.size()),
+                (int) ((now - since) / 1000)));
+    }
+
+    /** What a query on an open connection reads, whatever the {@link #state}. */
+    public ServerStatus status() {
+        List<String> promotionBlockers = new ArrayList<>();
+        if (source != null && delayMillis > 0) {
+            promotionBlockers.add("is a delayed replica (SQL_Delay)");
+        }
+        if (!applierError.isEmpty()) {
+            promotionBlockers.add("has an applier error: " + applierError);
+        }
+        int replicas = 0;
+        for (SimServer each : servers.all()) {
+            replicas += each.isConnectedTo(this) ? 1 : 0;
+        }
+        return new ServerStatus(
+                        id(),
+                        Long.toString(run),
+                        isMariaDb ? starts : 0,
+                        0,
+                        // MySQL adds a GTID when the storage engine commits, MariaDB when it writes the binary log
+                        isMariaDb ? gtids(currentPosition()) : gtids(committed),
+                        isMariaDb ? gtids(logged) : GtidSet.NONE,
+                        source == null || receiver == Receiver.CONNECTING ? "" : "binlog." + sourcePosition,
+                        replicas,
+                        isWritable,
+                        source == null ? List.of() : List.of(describe(source)),
+                        List.of(),
+                        promotionBlockers,
+                        List.of(),
+                        null,
+                        settings())
+                .withFailoverWarnings();
+    }
+
+    /** MariaDB's {@code gtid_current_pos}: the last replicated GTID, unless the server has written a later one itself. */
+    private @Nullable Transaction currentPosition() {
+        Transaction last = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
+        return last != null && last.origin() == index && (lastApplied == null || last.number() > lastApplied.number())
+                ? last
+                : lastApplied;
+    }
+
+    private ServerStatus.Source describe(SimServer from) {
+        boolean isConnected = receiver == Receiver.CONNECTED;
+        int lag = relayLog.isEmpty()
+                ? 0
+                : (int) ((servers.now() - relayLog.element().time()) / 1000);
+        return new ServerStatus.Source(
+                sourceId,
+                from.address.host(),
+                from.address.port(),
+                isConnected && applierError.isEmpty(),
+                receiver != Receiver.STOPPED,
+                isApplying,
+                isApplying && (isConnected || (!isMariaDb && !relayLog.isEmpty())) ? lag : -1,
+                isMariaDb ? gtids(lastReceived) : gtids(retrieved),
+                isConnected ? applierError : receiverError);
+    }
+
+    private String id() {
+        return isMariaDb ? Integer.toString(index + 1) : origin(index);
+    }
+
+    private String origin(int server) {
+        return (isMariaDb ? "0-" : "uuid-") + (server + 1);
+    }
+
+    private GtidSet gtids(@Nullable Transaction last) {
+        return last == null ? GtidSet.NONE : GtidSet.upTo(Map.of(origin(last.origin()), last.number()));
+    }
+
+    private GtidSet gtids(long[] last) {
+        Map<String, Long> origins = new HashMap<>();
+        for (int server = 0; server < last.length; server++) {
+            if (last[server] > 0) {
+                origins.put(origin(server), last[server]);
+            }
+        }
+        return GtidSet.upTo(origins);
+    }
+
+    private Map<String, String> settings() {
+        if (settings == null) {
+            String master = isMariaDb ? "rpl_semi_sync_master_" : "rpl_semi_sync_source_";
+            String replica = isMariaDb ? "slave" : "replica";
+            settings = new HashMap<>();
+            settings.put("version", version);
+            settings.put("account", "heliograph@%");
+            settings.put("log_bin", "ON");
+            settings.put("log_" + replica + "_updates", "ON");
+            settings.put(replica + "_net_timeout", Integer.toString(netTimeoutSeconds));
+            settings.put("rpl_semi_sync_" + replica + "_enabled", sendsAcks ? "ON" : "OFF");
+            settings.put(master + "enabled", waitsForAcks ? "ON" : "OFF");
+            settings.put(master + "timeout", Long.toString(ackTimeoutMillis));
+            settings.put(master + "wait_point", "AFTER_SYNC");
+            settings.put(master + "wait_no_" + replica, "ON");
+            if (!isMariaDb) {
+                settings.put("gtid_mode", "ON");
+                settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));
+            }
+        }
+        return settings;
+    }
+
+    /** One line for the trace. */
+    String describe() {
+        return this + ": " + state + (isWritable ? ", writable" : "") + ", has " + gtids(logged)
+                + (waitsForAcks ? ", waits for ACKs (" + waiting.size() + " commits)" : "")
+                + (source == null
+                        ? ""
+                        : ", source " + source + ", receiver " + receiver + (isReceiverSemiSync ? " with ACKs" : "")
+                                + (isApplying ? ", applying " : ", not applying ") + relayLog.size() + " "
+                                + receiverError + applierError);
+    }
+
+    SimServers servers() {
+        return servers;
+    }
+}

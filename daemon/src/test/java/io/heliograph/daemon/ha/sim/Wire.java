@@ -1,0 +1,76 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.net.HostPort;
+import java.util.HashMap;
+import java.util.Map;
+
+/** What remains of a report that another node sends as JSON. It is far cheaper than Jackson, to which {@code WireTest} holds it. */
+final class Wire {
+
+    private Wire() {}
+
+    static Report transmit(Report report) {
+        Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
+        report.clusters().forEach((alias, servers) -> {
+            Map<HostPort, ProbeResult> sent = new HashMap<>(servers);
+            sent.replaceAll((server, each) -> each.with(transmit(each.server())).with(GtidSet.NONE));
+            clusters.put(alias, sent);
+        });
+        Map<String, MasterEvidence> evidence = new HashMap<>(report.deadMasters());
+        evidence.replaceAll((alias, each) -> new MasterEvidence(
+                each.positions().stream()
+                        .map(position -> new MasterEvidence.Position(
+                                position.ageMillis(),
+                                GtidSet.parse(position.gtids().toString())))
+                        .toList(),
+                each.aliveMillis(),
+                each.silentMillis(),
+                each.downBefore(),
+                each.hookVeto()));
+        return new Report(
+                report.kinds(),
+                report.differences(),
+                report.changed(),
+                report.named(),
+                clusters,
+                evidence,
+                report.hasPreFailoverHook());
+    }
+
+    private static ServerStatus transmit(ServerStatus status) {
+        return new ServerStatus(
+                status.id(),
+                status.run(),
+                status.starts(),
+                status.timeline(),
+                status.position(),
+                status.history(),
+                status.received(),
+                status.replicas(),
+                status.isWritable(),
+                status.sources().stream().map(Wire::transmit).toList(),
+                status.replicationBlockers(),
+                status.promotionBlockers(),
+                status.failoverWarnings(),
+                status.blockedWrites(),
+                Map.of());
+    }
+
+    private static ServerStatus.Source transmit(ServerStatus.Source source) {
+        return new ServerStatus.Source(
+                source.id(),
+                source.host(),
+                source.port(),
+                source.isReceiving(),
+                source.isStarted(),
+                source.isApplying(),
+                source.lagSeconds(),
+                GtidSet.NONE,
+                source.error());
+    }
+}

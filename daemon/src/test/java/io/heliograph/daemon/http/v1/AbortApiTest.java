@@ -1,0 +1,205 @@
+package io.heliograph.daemon.http.v1;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Kind;
+import io.heliograph.command.Reparent.Phase;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.FreePorts;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Aborting, and the timeline. The node can probe the servers, but the test commits the leader's commands. */
+class AbortApiTest {
+
+    private static final String ORDERS = "/v1/clusters/orders";
+
+    private FakeDatabase master;
+    private FakeDatabase replica;
+    private TestNode node;
+
+    @BeforeEach
+    void start() throws IOException {
+        master = new FakeDatabase(1, true);
+        replica = new FakeDatabase(2, true);
+        replica.follow(master);
+        node = TestNode.withLogin("dc1", Map.of("dc1", FreePorts.next()));
+        node.state.setMaster("orders", master.address().toString());
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), replica.address()));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        node.close();
+        replica.close();
+        master.close();
+    }
+
+    private RegisteredCluster cluster() {
+        return node.state.machine().state().clusters().get("orders").orElseThrow();
+    }
+
+    private void begin(Kind kind) {
+        node.masters.beginReparent(
+                "orders",
+                cluster().revision().value(),
+                Reparent.of(kind, master.address(), replica.address(), Reparent.Baseline.NONE, "why"),
+                "");
+    }
+
+    private void commit(Command command) {
+        node.masters.commit(command, Runnable::run).join();
+    }
+
+    private void publish(HostPort server) {
+        commit(new Command.PromoteMaster(
+                cluster().reparentOrNull().id(),
+                new Command.SetMaster("orders", "mysql/master", new Master(server, "", ""), null, false, "why", 1, 0),
+                List.of()));
+    }
+
+    private void advance(Phase phase, Step... steps) {
+        commit(new Command.AdvanceReparent(
+                "orders", cluster().reparentOrNull().id(), phase, List.of(), List.of(steps)));
+    }
+
+    private JsonNode abort() {
+        Reply reply = node.client.call("POST", ORDERS + "/abort", "");
+        assertThat(reply.status()).as(reply.body()).isEqualTo(200);
+        return reply.json();
+    }
+
+    private static JsonNode server(JsonNode response, FakeDatabase database) {
+        return response.path("servers")
+                .valueStream()
+                .filter(each ->
+                        each.path("server").asText().equals(database.address().toString()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void when_a_failover_is_aborted_then_the_response_has_the_keys_the_cooldown_and_each_server() {
+        node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
+        master.down();
+        begin(Kind.MANUAL_FAILOVER);
+
+        JsonNode aborted = abort();
+
+        assertThat(List.of("aborted", "blank", "cooldownBegan"))
+                .allMatch(field -> aborted.path(field).asBoolean());
+        assertThat(aborted.at("/lastOperation/phase").asText()).isEqualTo("done");
+        assertThat(server(aborted, master).path("state").asText()).isEqualTo("unreachable");
+        assertThat(server(aborted, replica).path("source").asText())
+                .isEqualTo(master.address().toString());
+        assertThat(server(aborted, replica).path("applying").asBoolean()).isTrue();
+        assertThat(aborted.path("nextStep").asText()).endsWith("heliograph failover orders");
+
+        JsonNode again = abort();
+        assertThat(List.of("aborted", "cooldownBegan"))
+                .noneMatch(field -> again.path(field).asBoolean());
+    }
+
+    @Test
+    void when_the_keys_stay_empty_and_a_server_is_writable_then_the_next_step_publishes_it() {
+        begin(Kind.FORCED_FAILOVER);
+
+        assertThat(abort().path("nextStep").asText()).endsWith("heliograph publish orders " + master.address());
+    }
+
+    @Test
+    void when_the_published_candidate_is_left_read_only_then_the_next_step_makes_it_writable() {
+        master.down();
+        begin(Kind.MANUAL_FAILOVER);
+        publish(replica.address());
+
+        JsonNode aborted = abort();
+
+        assertThat(aborted.path("master").asText()).isEqualTo(replica.address().toString());
+        assertThat(aborted.path("nextStep").asText())
+                .contains("-P " + replica.address().port(), "reset replica all; set global read_only = 0");
+    }
+
+    @Test
+    void when_a_switchover_is_aborted_then_the_response_follows_its_rollback() {
+        begin(Kind.SWITCHOVER);
+
+        CompletableFuture<JsonNode> response = CompletableFuture.supplyAsync(this::abort);
+        await().atMost(Patience.seconds(10)).until(() -> !cluster().isDemoting());
+        advance(Phase.REPOINTING);
+
+        assertThat(response.join().at("/lastOperation/phase").asText()).isEqualTo("repointing");
+        assertThat(response.join().path("nextStep").asText()).startsWith(master.address() + " accepts writes");
+    }
+
+    @Test
+    void when_a_failover_is_aborted_before_its_master_is_writable_then_its_own_request_fails() {
+        master.down();
+        CompletableFuture<Reply> failover =
+                CompletableFuture.supplyAsync(() -> node.client.call("POST", ORDERS + "/failover", "{}"));
+        await().atMost(Patience.seconds(10)).until(() -> cluster().isDemoting() || failover.isDone());
+        assertThat(failover).as(() -> failover.join().body()).isNotDone();
+        publish(replica.address());
+
+        abort();
+
+        assertThat(failover.join().status()).isEqualTo(409);
+        assertThat(failover.join().json().findValuesAsText("type")).endsWith("published", "aborted");
+    }
+
+    @Test
+    void when_a_failover_has_a_timeline_then_cluster_topology_and_history_show_it_with_outage_and_loss() {
+        begin(Kind.MANUAL_FAILOVER);
+        advance(
+                Phase.DEMOTING,
+                new Step(1000, Step.Type.WRITES_STOPPED, ""),
+                new Step(1200, Step.Type.DATA_LOSS, "3 transactions"));
+        publish(replica.address());
+        assertThat(node.client
+                        .get(ORDERS)
+                        .json()
+                        .at("/lastOperation/outageMillis")
+                        .isNull())
+                .isTrue();
+        advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
+
+        assertThat(List.of(
+                        node.client.get(ORDERS).json().path("lastOperation"),
+                        node.client.get(ORDERS + "/topology").json().path("lastOperation"),
+                        node.client.get("/v1/history").json().path(0)))
+                .allSatisfy(operation -> {
+                    assertThat(operation.path("outageMillis").asLong()).isEqualTo(400);
+                    assertThat(operation.path("dataLoss").asText()).isEqualTo("3 transactions");
+                    assertThat(operation.path("timeline").findValuesAsText("type"))
+                            .containsExactly("started", "writes-stopped", "data-loss", "published", "promoted");
+                });
+    }
+
+    @Test
+    void when_the_group_was_restored_then_the_status_says_how_the_pause_ends() {
+        node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
+
+        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7));
+
+        assertThat(node.client.get("/v1/status").json().at("/pauses/0").asText())
+                .endsWith("paused since the group was restored; end the pause with heliograph resume");
+    }
+}

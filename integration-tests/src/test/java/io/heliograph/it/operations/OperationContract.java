@@ -1,0 +1,357 @@
+package io.heliograph.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Outcome.State;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.sim.SimServers;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** What each {@link Operation} does to a server. The simulated servers and the real ones pass the same assertions. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+abstract class OperationContract {
+
+    private static final Operation<Boolean> PROMOTE = new Operation.Promote(0, 0);
+    private static final Operation<Boolean> PROMOTE_WITH_SEMI_SYNC = new Operation.Promote(1, SimServers.DAY_MILLIS);
+
+    private ServerPair servers;
+
+    abstract ServerPair start() throws Exception;
+
+    @BeforeAll
+    void startServers() throws Exception {
+        servers = start();
+    }
+
+    @BeforeEach
+    void reset() {
+        servers.reset();
+        commit(1);
+        awaitReplicated(1, 2);
+    }
+
+    @AfterAll
+    void stopServers() {
+        if (servers != null) {
+            servers.close();
+        }
+    }
+
+    private <T> Outcome<T> run(int server, Operation<T> operation) {
+        servers.read(server);
+        return servers.execute(server, operation);
+    }
+
+    /** Runs an operation twice, as a new leader may: each one is idempotent. */
+    private void succeed(int server, Operation<Boolean> operation) {
+        assertThat(run(server, operation)).isEqualTo(Outcome.ok(true));
+        assertThat(run(server, operation)).as("the repetition").isEqualTo(Outcome.ok(true));
+    }
+
+    private void awaitResult(CompletableFuture<Boolean> commit, boolean isAcknowledged) {
+        servers.eventually(() -> assertThat(commit).isCompletedWithValue(isAcknowledged));
+    }
+
+    private void commit(int server) {
+        awaitResult(servers.write(server), true);
+    }
+
+    private CompletableFuture<Boolean> beginWaitingCommit(int server) {
+        CompletableFuture<Boolean> commit = servers.write(server);
+        servers.eventually(() -> assertThat(servers.hasWaitingCommit(server)).isTrue());
+        assertThat(commit).isNotDone();
+        return commit;
+    }
+
+    private GtidSet executed(int server) {
+        return servers.read(server).executed();
+    }
+
+    private void awaitReplicated(int source, int replica) {
+        GtidSet written = executed(source);
+        servers.eventually(() -> assertThat(written.subtract(executed(replica))).isEqualTo(GtidSet.NONE));
+    }
+
+    private ServerStatus.Source source(int replica) {
+        return servers.read(replica).sources().get(0);
+    }
+
+    private void enableSemiSync() {
+        succeed(2, new Operation.StartReplication(true));
+        succeed(1, PROMOTE_WITH_SEMI_SYNC);
+        commit(1);
+    }
+
+    private Operation<Boolean> repoint(int source, GtidSet errant, boolean sendsAcks, boolean mustStart) {
+        return new Operation.Repoint(servers.address(source), errant, sendsAcks, mustStart);
+    }
+
+    // ---- the lock
+
+    @Test
+    void when_another_leader_has_taken_the_lock_then_operations_fail_until_the_next_read() {
+        servers.read(2);
+        servers.takeLock(2);
+
+        assertThat(servers.execute(2, PROMOTE).state()).isIn(State.UNREACHABLE, State.NOT_SENT);
+
+        assertThat(servers.read(2).isWritable()).isFalse();
+        assertThat(servers.read(2).isReplicating()).isTrue();
+        assertThat(servers.execute(2, PROMOTE)).isEqualTo(Outcome.ok(true));
+    }
+
+    // ---- Demote, Fence, FindCommittingClient
+
+    @Test
+    void when_a_master_is_demoted_then_it_rejects_writes() {
+        GtidSet before = executed(1);
+
+        succeed(1, new Operation.Demote());
+
+        assertThat(servers.read(1).isWritable()).isFalse();
+        awaitResult(servers.write(1), false);
+        assertThat(executed(1)).isEqualTo(before);
+    }
+
+    @Test
+    void when_a_statement_runs_for_long_then_demotion_fails_but_fencing_succeeds() {
+        servers.beginLongStatement(1);
+
+        assertThat(run(1, new Operation.Demote()).state()).isEqualTo(State.ERROR);
+        commit(1);
+
+        succeed(1, new Operation.Fence());
+        assertThat(servers.read(1).isWritable()).isFalse();
+    }
+
+    @Test
+    void when_a_master_is_fenced_then_its_waiting_commit_is_not_acknowledged_and_prevents_the_rejoin() {
+        enableSemiSync();
+        succeed(2, new Operation.StopReceiver());
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+
+        succeed(1, new Operation.Fence());
+
+        assertThat(servers.read(1).isWritable()).isFalse();
+        awaitResult(waiting, false);
+        servers.eventually(
+                () -> assertThat(executed(1).subtract(executed(2)).size()).isOne());
+        succeed(2, PROMOTE);
+        assertThat(run(1, repoint(2, GtidSet.NONE, true, true)).state()).isEqualTo(State.ERROR);
+        assertThat(servers.read(1).sources()).isEmpty();
+    }
+
+    /** MySQL's super_read_only has no exceptions. */
+    @Test
+    void when_a_privileged_client_commits_on_a_demoted_master_then_it_is_found_on_mariadb() {
+        succeed(1, new Operation.Demote());
+        assertThat(run(1, new Operation.FindCommittingClient())).isEqualTo(Outcome.ok(""));
+
+        servers.beginPrivilegedCommit(1);
+
+        boolean isMariaDb = servers.read(1).isMariaDb();
+        servers.eventually(() ->
+                assertThat(run(1, new Operation.FindCommittingClient()).value()).matches(isMariaDb ? ".+@.+" : ""));
+    }
+
+    // ---- StopReceiver, StartApplier, StartReplication
+
+    @Test
+    void when_the_receiver_is_stopped_then_commits_wait_until_replication_is_started_with_acks() {
+        enableSemiSync();
+
+        succeed(2, new Operation.StopReceiver());
+
+        assertThat(servers.read(2).isSemiSyncReplica()).isFalse();
+        assertThat(source(2).isStarted()).isFalse();
+        assertThat(source(2).isApplying()).isTrue();
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+
+        succeed(2, new Operation.StartReplication(true));
+
+        awaitResult(waiting, true);
+        assertThat(servers.read(2).isSemiSyncReplica()).isTrue();
+    }
+
+    @Test
+    void when_replication_is_started_without_acks_then_the_replica_gets_a_commit_that_keeps_waiting() {
+        enableSemiSync();
+        succeed(2, new Operation.StopReceiver());
+        GtidSet before = executed(1);
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+
+        succeed(2, new Operation.StartReplication(false));
+
+        servers.eventually(() -> assertThat(executed(2).subtract(before).size()).isOne());
+        assertThat(servers.hasWaitingCommit(1)).isTrue();
+        assertThat(waiting).isNotDone();
+    }
+
+    /** Returns the master's GTID set, whose last transaction is only in the relay log of server 2. */
+    private GtidSet fillRelayLog() {
+        servers.stopApplier(2);
+        commit(1);
+        GtidSet written = executed(1);
+        servers.eventually(() -> assertThat(servers.read(2).retrieved()).isEqualTo(written));
+        assertThat(written.subtract(executed(2)).size()).isOne();
+        return written;
+    }
+
+    @Test
+    void when_the_applier_starts_before_the_receiver_stops_then_the_relay_log_is_applied() {
+        fillRelayLog();
+
+        succeed(2, new Operation.StartApplier());
+        succeed(2, new Operation.StopReceiver());
+
+        awaitReplicated(1, 2);
+    }
+
+    @Test
+    void when_the_applier_starts_after_the_receiver_stops_then_only_mariadb_discards_the_relay_log() {
+        GtidSet written = fillRelayLog();
+
+        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StartApplier());
+
+        if (servers.read(2).isMariaDb()) {
+            assertThat(written.subtract(servers.read(2).retrieved()).size()).isOne();
+        } else {
+            awaitReplicated(1, 2);
+        }
+    }
+
+    @Test
+    void when_a_server_has_no_source_then_its_replication_cannot_be_started() {
+        assertThat(run(1, new Operation.StartApplier()).state()).isEqualTo(State.ERROR);
+        assertThat(run(1, new Operation.StartReplication(false)).state()).isEqualTo(State.ERROR);
+    }
+
+    // ---- Promote, Repoint, SetSemiSync
+
+    @Test
+    void when_a_replica_is_promoted_without_semi_sync_then_it_commits_alone() {
+        succeed(2, PROMOTE);
+
+        assertThat(servers.read(2).sources()).isEmpty();
+        assertThat(servers.read(2).isSemiSyncMaster()).isFalse();
+        commit(2);
+    }
+
+    @Test
+    void when_a_replica_is_promoted_with_semi_sync_then_its_commits_wait_until_the_old_master_is_repointed() {
+        enableSemiSync();
+        succeed(1, new Operation.Demote());
+        awaitReplicated(1, 2);
+
+        succeed(2, PROMOTE_WITH_SEMI_SYNC);
+
+        assertThat(servers.read(2).fencingAcks()).isOne();
+        assertThat(servers.read(2).isSemiSyncReplica()).isFalse();
+        assertThat(servers.read(2).failoverWarnings()).isEmpty();
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(2);
+
+        succeed(1, repoint(2, GtidSet.NONE, true, true));
+
+        awaitResult(waiting, true);
+        commit(2);
+        awaitReplicated(2, 1);
+        assertThat(source(1).port()).isEqualTo(servers.address(2).port());
+        assertThat(source(1).id()).isEqualTo(servers.read(2).id());
+        assertThat(servers.read(1).isSemiSyncMaster()).isFalse();
+        assertThat(servers.read(1).isWritable()).isFalse();
+        assertThat(servers.read(1).failoverWarnings()).isEmpty();
+    }
+
+    @Test
+    void when_a_replica_has_errant_transactions_then_it_is_repointed_only_if_they_are_named() {
+        servers.writeErrantTransaction(2);
+        GtidSet errant = executed(2).subtract(executed(1));
+        assertThat(errant.isEmpty()).isFalse();
+
+        assertThat(run(2, repoint(1, GtidSet.NONE, false, true)).state()).isEqualTo(State.ERROR);
+        assertThat(source(2).isStarted()).isFalse();
+        assertThat(source(2).isApplying()).isFalse();
+
+        succeed(2, repoint(1, errant, false, true));
+        commit(1);
+        awaitReplicated(1, 2);
+    }
+
+    @Test
+    void when_a_repointed_replica_must_not_start_then_it_stays_stopped() {
+        succeed(2, repoint(1, GtidSet.NONE, false, false));
+
+        assertThat(source(2).isStarted()).isFalse();
+        assertThat(source(2).isApplying()).isFalse();
+        assertThat(servers.read(2).isSemiSyncReplica()).isFalse();
+    }
+
+    @Test
+    void when_semi_sync_is_disabled_then_a_waiting_commit_is_acknowledged_without_a_replica() {
+        enableSemiSync();
+        succeed(2, new Operation.StopReceiver());
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+
+        succeed(1, new Operation.SetSemiSync(false));
+
+        awaitResult(waiting, true);
+        assertThat(servers.read(1).fencingAcks()).isZero();
+
+        succeed(1, new Operation.SetSemiSync(true));
+
+        assertThat(beginWaitingCommit(1)).isNotDone();
+    }
+
+    // ---- WriteMarker
+
+    @Test
+    void when_a_marker_is_written_then_the_result_has_one_more_transaction_which_replicates() {
+        GtidSet before = executed(1);
+
+        GtidSet marked = run(1, new Operation.WriteMarker()).result().orElseThrow();
+
+        assertThat(marked.subtract(before).size()).isOne();
+        assertThat(executed(1)).isEqualTo(marked);
+        awaitReplicated(1, 2);
+    }
+
+    @Test
+    void when_commits_are_blocked_then_a_marker_fails_with_an_error() {
+        enableSemiSync();
+        succeed(2, new Operation.StopReceiver());
+
+        assertThat(run(1, new Operation.WriteMarker()).state()).isEqualTo(State.ERROR);
+    }
+
+    // ---- EnableEvents
+
+    @Test
+    void when_the_master_changes_then_its_enabled_events_run_on_the_new_one_only() {
+        String purge = servers.createEvent("purge_rows", true);
+        String off = servers.createEvent("unused", false);
+        succeed(1, new Operation.Demote());
+        awaitReplicated(1, 2);
+        succeed(2, PROMOTE);
+        assertThat(servers.enabledEvents(1)).isEmpty();
+        assertThat(servers.disabledEvents(1)).containsExactly(off);
+
+        assertThat(run(2, new Operation.EnableEvents(null))).isEqualTo(Outcome.ok(false));
+        assertThat(servers.enabledEvents(2)).isEmpty();
+
+        succeed(2, new Operation.EnableEvents(Set.of(off)));
+
+        assertThat(servers.enabledEvents(2)).containsExactly(purge);
+        assertThat(servers.disabledEvents(2)).containsExactly(off);
+        succeed(2, new Operation.EnableEvents(null));
+    }
+}

@@ -1,0 +1,306 @@
+package io.heliograph.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.DatabaseLogin;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.runtime.AdminConnections;
+import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Two MariaDB or two MySQL servers, changed through {@link AdminConnections} by a user with the documented privileges. */
+final class RealPair implements ServerPair {
+
+    private static final String ALIAS = "orders";
+    private static final String INSERT = "insert into numbers values (1)";
+    private static final Logins LOGINS =
+            server -> new DatabaseLogin(MariaDbReplicas.ADMIN, MariaDbReplicas.PASSWORD, null, true);
+
+    /** A server, and its account with all privileges. */
+    private record Server(String address, String jdbcUrl, String user, String password) {}
+
+    private final boolean isMariaDb;
+    private final List<Server> servers;
+    private final Runnable stop;
+    private final DatabaseProbe probe = DatabaseProbe.mysql(LOGINS, LOGINS, Patience.seconds(2));
+    private final AdminConnections leader;
+    private final AdminConnections otherLeader;
+    private final List<CompletableFuture<Boolean>> clients = new ArrayList<>();
+
+    private RealPair(boolean isMariaDb, List<Server> servers, Runnable stop) {
+        this.isMariaDb = isMariaDb;
+        this.servers = servers;
+        this.stop = stop;
+        ReplicationLogin replication =
+                new ReplicationLogin(server(1).user(), server(1).password());
+        leader = new AdminConnections(probe, alias -> replication);
+        otherLeader = new AdminConnections(probe, alias -> replication);
+        for (int server = 1; server <= 2; server++) {
+            run(
+                    server,
+                    "set sql_log_bin = 0",
+                    "create table numbers (i int)",
+                    createUser(MariaDbReplicas.APPLICATION),
+                    "grant insert on numbers to " + MariaDbReplicas.APPLICATION + "@'%'");
+        }
+    }
+
+    static RealPair mariaDb() throws SQLException {
+        MariaDbReplicas started = MariaDbReplicas.start(2);
+        List<Server> servers = new ArrayList<>();
+        for (int number = 1; number <= 2; number++) {
+            started.createAdmin(number);
+            MariaDbServer each = started.server(number);
+            servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
+        }
+        return new RealPair(true, servers, started::close);
+    }
+
+    static RealPair mySql() throws SQLException {
+        String plugins = "--plugin-load-add=semisync_source.so;semisync_replica.so";
+        List<MySqlServer> started = Concurrently.start(List.<Supplier<MySqlServer>>of(
+                () -> MySqlServer.start("--server-id=1", plugins), () -> MySqlServer.start("--server-id=2", plugins)));
+        List<Server> servers = new ArrayList<>();
+        for (MySqlServer each : started) {
+            each.run(
+                    "set sql_log_bin = 0",
+                    createUser(MariaDbReplicas.ADMIN),
+                    "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process,"
+                            + " reload, event, set_any_definer, system_user on *.* to " + MariaDbReplicas.ADMIN
+                            + "@'%'");
+            servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
+        }
+        return new RealPair(false, servers, () -> started.forEach(MySqlServer::close));
+    }
+
+    private static String createUser(String name) {
+        return "create user " + name + "@'%' identified by '" + MariaDbReplicas.PASSWORD + "'";
+    }
+
+    private Server server(int number) {
+        return servers.get(number - 1);
+    }
+
+    private String either(String mariaDb, String mySql) {
+        return isMariaDb ? mariaDb : mySql;
+    }
+
+    /** Runs statements with all privileges, and returns the first column of their results. */
+    private List<String> run(int number, String... statements) {
+        try {
+            return run(number, server(number).user(), server(number).password(), List.of(statements));
+        } catch (SQLException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private List<String> run(int number, String user, String password, List<String> statements) throws SQLException {
+        List<String> values = new ArrayList<>();
+        try (Connection connection = DriverManager.getConnection(server(number).jdbcUrl(), user, password);
+                Statement statement = connection.createStatement()) {
+            for (String each : statements) {
+                if (statement.execute(each)) {
+                    try (ResultSet rows = statement.getResultSet()) {
+                        while (rows.next()) {
+                            values.add(rows.getString(1));
+                        }
+                    }
+                }
+            }
+        }
+        return values;
+    }
+
+    /** Runs a statement in the background; the result says whether it succeeded. */
+    private CompletableFuture<Boolean> client(int server, String user, String password, String sql) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        run(server, user, password, List.of(sql));
+                        return true;
+                    } catch (SQLException e) {
+                        return false;
+                    }
+                },
+                task -> new Thread(task, "client").start());
+    }
+
+    private boolean hasProcess(int server, String state) {
+        return !run(server, "select id from information_schema.processlist where state like '" + state + "'")
+                .isEmpty();
+    }
+
+    @Override
+    public void reset() {
+        leader.release(ALIAS);
+        otherLeader.release(ALIAS);
+        String replica = either("slave", "replica");
+        for (int server = 1; server <= 2; server++) {
+            run(server, "set global rpl_semi_sync_" + either("master", "source") + "_enabled = 0");
+            if (isMariaDb) {
+                run(server, INSERT, "set global binlog_commit_wait_count = 0");
+            }
+        }
+        eventually(() -> assertThat(clients).allMatch(CompletableFuture::isDone));
+        for (int server = 1; server <= 2; server++) {
+            run(
+                    server,
+                    "stop " + replica,
+                    "reset " + replica + " all",
+                    "set global rpl_semi_sync_" + replica + "_enabled = 0",
+                    "set global read_only = 0",
+                    "set sql_log_bin = 0",
+                    "drop event if exists purge_rows",
+                    "drop event if exists unused");
+        }
+        for (int server = 1; server <= 2; server++) {
+            run(
+                    server,
+                    either("reset master", "reset binary logs and gtids"),
+                    either("set global gtid_slave_pos = ''", "do 0"));
+        }
+        run(
+                2,
+                "set global " + either("read_only", "super_read_only") + " = 1",
+                either(
+                                "change master to master_use_gtid = slave_pos",
+                                "change replication source to source_auto_position = 1, source_ssl = 1")
+                        + ", %1$s_host = '127.0.0.1', %1$s_port = %2$d, %1$s_user = '%3$s', %1$s_password = '%4$s'"
+                                .formatted(
+                                        either("master", "source"),
+                                        address(1).port(),
+                                        server(1).user(),
+                                        server(1).password()),
+                "start " + replica);
+    }
+
+    @Override
+    public HostPort address(int server) {
+        return HostPort.parse(server(server).address());
+    }
+
+    @Override
+    public void eventually(Runnable assertion) {
+        await().atMost(Patience.seconds(10))
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(20))
+                .untilAsserted(assertion::run);
+    }
+
+    private static <T> T valueOf(Outcome<T> outcome) {
+        return outcome.result().orElseThrow(() -> new AssertionError(outcome));
+    }
+
+    @Override
+    public ServerStatus read(int server) {
+        return valueOf(leader.readLocked(ALIAS, address(server)));
+    }
+
+    @Override
+    public <T> Outcome<T> execute(int server, Operation<T> operation) {
+        return leader.execute(ALIAS, address(server), operation, () -> true);
+    }
+
+    @Override
+    public void takeLock(int server) {
+        valueOf(otherLeader.readLocked(ALIAS, address(server)));
+    }
+
+    @Override
+    public Set<String> disabledEvents(int server) {
+        return valueOf(leader.disabledEvents(address(server)));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> write(int server) {
+        CompletableFuture<Boolean> commit =
+                client(server, MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD, INSERT);
+        clients.add(commit);
+        return commit;
+    }
+
+    @Override
+    public void writeErrantTransaction(int server) {
+        run(
+                server,
+                "set global read_only = 0",
+                INSERT,
+                "set global " + either("read_only", "super_read_only") + " = 1");
+    }
+
+    @Override
+    public boolean hasWaitingCommit(int server) {
+        return hasProcess(server, "Waiting for semi-sync%");
+    }
+
+    @Override
+    public void beginLongStatement(int server) {
+        clients.add(client(
+                server,
+                MariaDbReplicas.APPLICATION,
+                MariaDbReplicas.PASSWORD,
+                "insert into numbers select sleep(600)"));
+        eventually(() -> assertThat(hasProcess(server, "User sleep")).isTrue());
+    }
+
+    @Override
+    public void beginPrivilegedCommit(int server) {
+        if (isMariaDb) {
+            // the commit waits for a second one, which reset() makes
+            run(server, "set global binlog_commit_wait_count = 2, global binlog_commit_wait_usec = 60000000");
+        }
+        clients.add(client(server, server(server).user(), server(server).password(), INSERT));
+    }
+
+    @Override
+    public void stopApplier(int server) {
+        run(server, "stop " + either("slave", "replica") + " sql_thread");
+    }
+
+    @Override
+    public String createEvent(String name, boolean isEnabled) {
+        return run(
+                        1,
+                        "create event " + name + " on schedule every 1 day " + (isEnabled ? "enable" : "disable")
+                                + " do do 0",
+                        "select concat(database(), '." + name + "')")
+                .get(0);
+    }
+
+    @Override
+    public Set<String> enabledEvents(int server) {
+        return Set.copyOf(
+                run(
+                        server,
+                        "select concat(event_schema, '.', event_name) from information_schema.events where status = 'ENABLED'"));
+    }
+
+    @Override
+    public void close() {
+        leader.close();
+        otherLeader.close();
+        probe.close();
+        stop.run();
+    }
+}

@@ -1,0 +1,59 @@
+package io.heliograph.it.operations;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.net.HostPort;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Two database servers, simulated or real, numbered from 1. */
+interface ServerPair extends AutoCloseable {
+
+    /** Makes server 1 the writable master and server 2 its asynchronous replica, without scheduled events or errant transactions. */
+    void reset();
+
+    HostPort address(int server);
+
+    /** Retries an assertion while time passes. */
+    void eventually(Runnable assertion);
+
+    // ---- the leader
+
+    /** Reads the status with the server's lock. */
+    ServerStatus read(int server);
+
+    /** Runs an operation on the connection of the last {@link #read}. */
+    <T> Outcome<T> execute(int server, Operation<T> operation);
+
+    /** Another leader takes the server's lock. */
+    void takeLock(int server);
+
+    Set<String> disabledEvents(int server);
+
+    // ---- applications and operators
+
+    /** Starts a commit. The result is true if the application is told that it succeeded. */
+    CompletableFuture<Boolean> write(int server);
+
+    void writeErrantTransaction(int server);
+
+    /** Whether a commit waits for a semi-sync ACK. */
+    boolean hasWaitingCommit(int server);
+
+    /** Starts a writing statement that runs until its client is killed. */
+    void beginLongStatement(int server);
+
+    /** Starts a slow commit of a user who can write to a read-only MariaDB server. */
+    void beginPrivilegedCommit(int server);
+
+    void stopApplier(int server);
+
+    /** Creates a scheduled event on server 1, and returns its name as {@code schema.name}. */
+    String createEvent(String name, boolean isEnabled);
+
+    Set<String> enabledEvents(int server);
+
+    @Override
+    void close();
+}

@@ -1,0 +1,11 @@
+package io.heliograph.it.operations;
+
+import io.heliograph.daemon.ha.sim.SimServer;
+
+class SimulatedMariaDbTest extends OperationContract {
+
+    @Override
+    ServerPair start() {
+        return new SimulatedPair(SimServer.MARIADB);
+    }
+}

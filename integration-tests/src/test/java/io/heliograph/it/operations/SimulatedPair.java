@@ -1,0 +1,149 @@
+package io.heliograph.it.operations;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.sim.SimExecution;
+import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.net.HostPort;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/** The servers of the simulation. */
+final class SimulatedPair implements ServerPair {
+
+    private static final int TICK_MILLIS = 10;
+    private static final int PATIENCE_MILLIS = 10_000;
+
+    private final String version;
+    /** The leader's connection to each server; 0 for none. */
+    private final long[] sessions = new long[3];
+    /** Each commit, with a test whether its client has been killed. */
+    private final Map<CompletableFuture<Boolean>, BooleanSupplier> commits = new HashMap<>();
+
+    private SimServers servers = new SimServers();
+
+    SimulatedPair(String version) {
+        this.version = version;
+    }
+
+    private SimServer server(int number) {
+        return servers.get(address(number));
+    }
+
+    @Override
+    public void reset() {
+        servers = new SimServers();
+        servers.add(address(1), version);
+        servers.add(address(2), version);
+        servers.replicateFrom(server(1), 0);
+        Arrays.fill(sessions, 0);
+        commits.clear();
+    }
+
+    @Override
+    public HostPort address(int server) {
+        return new HostPort("db" + server, 3305 + server);
+    }
+
+    @Override
+    public void eventually(Runnable assertion) {
+        for (long end = servers.now() + PATIENCE_MILLIS; servers.now() < end; servers.advance(TICK_MILLIS)) {
+            commits.forEach((commit, isKilled) -> {
+                if (isKilled.getAsBoolean()) {
+                    commit.complete(false);
+                }
+            });
+            try {
+                assertion.run();
+                return;
+            } catch (AssertionError e) {
+                // not yet
+            }
+        }
+        assertion.run();
+    }
+
+    @Override
+    public ServerStatus read(int server) {
+        if (sessions[server] == 0 || !server(server).isLockedBy(sessions[server])) {
+            sessions[server] = server(server).lock();
+        }
+        return server(server).status();
+    }
+
+    @Override
+    public <T> Outcome<T> execute(int server, Operation<T> operation) {
+        SimExecution<T> execution = new SimExecution<>(server(server), sessions[server], operation);
+        Optional<Outcome<T>> outcome = execution.step();
+        while (outcome.isEmpty()) {
+            servers.advance(TICK_MILLIS);
+            outcome = execution.step();
+        }
+        return outcome.get();
+    }
+
+    @Override
+    public void takeLock(int server) {
+        server(server).lock();
+    }
+
+    @Override
+    public Set<String> disabledEvents(int server) {
+        return server(server).disabledEvents();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> write(int server) {
+        CompletableFuture<Boolean> commit = new CompletableFuture<>();
+        long generation = server(server).clientGeneration();
+        boolean isAccepted = server(server).write(transaction -> commit.complete(true));
+        commits.put(commit, () -> !isAccepted || server(server).clientGeneration() != generation);
+        return commit;
+    }
+
+    @Override
+    public void writeErrantTransaction(int server) {
+        server(server).writeAsAdmin(transaction -> {});
+    }
+
+    @Override
+    public boolean hasWaitingCommit(int server) {
+        return server(server).waitingCommits() > 0;
+    }
+
+    @Override
+    public void beginLongStatement(int server) {
+        server(server).setLongStatement(true);
+    }
+
+    @Override
+    public void beginPrivilegedCommit(int server) {
+        server(server).setCommittingClient("cron@10.0.1.5");
+    }
+
+    @Override
+    public void stopApplier(int server) {
+        server(server).stopApplier();
+    }
+
+    @Override
+    public String createEvent(String name, boolean isEnabled) {
+        server(1).createEvent("shop." + name, isEnabled);
+        return "shop." + name;
+    }
+
+    @Override
+    public Set<String> enabledEvents(int server) {
+        return server(server).enabledEvents();
+    }
+
+    @Override
+    public void close() {}
+}

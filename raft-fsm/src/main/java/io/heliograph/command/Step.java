@@ -1,0 +1,66 @@
+package io.heliograph.command;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * One event in the timeline of a switchover or failover.
+ *
+ * @param time in milliseconds since 1970, by the clock of the node that recorded it; for display only
+ * @param text one line for the operator; cut after {@value Command#MAX_REASON} characters
+ */
+public record Step(long time, Type type, String text) {
+
+    /** With its number in the log. */
+    public enum Type {
+        /** Applications could no longer write: the last sign of life of a dead master, or the demotion of a live one. */
+        WRITES_STOPPED(1),
+        STARTED(2),
+        HOOK(3),
+        FENCED(4),
+        /** The text gives the reason for the choice. */
+        CANDIDATE_CHOSEN(5),
+        DATA_LOSS(6),
+        PUBLISHED(7),
+        /** The master accepts writes. */
+        PROMOTED(8),
+        REPOINTED(9),
+        /** The text ends with the command that resolves the blocker, if there is one. */
+        BLOCKED(10),
+        ABORTED(11),
+        COMPLETED(12);
+
+        private final int wireId;
+
+        Type(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+
+        /** The name in kebab case, as in the API. */
+        public String text() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
+    }
+
+    public Step {
+        text = text.substring(0, Math.min(text.length(), Command.MAX_REASON));
+    }
+
+    /** Returns the milliseconds from {@link Type#WRITES_STOPPED} to {@link Type#PROMOTED}; empty unless the timeline has both. */
+    public static Optional<Long> outageMillis(List<Step> timeline) {
+        return timeOf(Type.WRITES_STOPPED, timeline)
+                .flatMap(stopped -> timeOf(Type.PROMOTED, timeline).map(promoted -> Math.max(0, promoted - stopped)));
+    }
+
+    private static Optional<Long> timeOf(Type type, List<Step> timeline) {
+        return timeline.stream()
+                .filter(step -> step.type == type)
+                .map(Step::time)
+                .findFirst();
+    }
+}

@@ -125,6 +125,11 @@ final class FaultNode {
         return running != null && running.isAlive();
     }
 
+    /** Whether its current process has answered a request. */
+    synchronized boolean hasStarted() {
+        return responded;
+    }
+
     /** Creates a new group with this node. The others join when they start. */
     void bootstrap() {
         runOffline("bootstrap");

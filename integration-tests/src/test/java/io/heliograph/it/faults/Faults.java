@@ -276,10 +276,13 @@ final class Faults {
         return new Fault(description, ids, () -> node.recover(client));
     }
 
-    /** Shifts the clock of a node by up to an hour. */
+    /**
+     * Shifts the clock of a node by up to an hour. Skips a node that is still starting: it would rightly refuse a certificate that is not yet
+     * valid by its clock.
+     */
     Optional<Fault> clock() {
         Duration ahead = Duration.ofSeconds(random.nextInt(7_200) - 3_600);
-        return impairable().map(node -> {
+        return impairable().filter(FaultNode::hasStarted).map(node -> {
             Set<String> ids = hold(List.of(node));
             node.shiftClock(ahead);
             return new Fault("clock of " + node + " is shifted by " + ahead, ids, () -> node.shiftClock(Duration.ZERO));

@@ -81,16 +81,12 @@ class DatabaseTlsIT {
         HostPort server = HostPort.parse(address);
         try (trusting;
                 other) {
-            assertThat(trusting.probe(server.host(), server.port(), TIMEOUT)
-                            .join()
-                            .isWritable())
-                    .isTrue();
+            assertThat(trusting.probe(server, TIMEOUT).join().isWritable()).isTrue();
             // a host name that the certificate does not cover
-            assertThatThrownBy(
-                            () -> trusting.probeOnce("localhost", server.port()).join())
+            assertThatThrownBy(() -> trusting.probeOnce(new HostPort("localhost", server.port()))
+                            .join())
                     .hasMessageContaining("TLS");
-            assertThatThrownBy(() ->
-                            other.probe(server.host(), server.port(), TIMEOUT).join())
+            assertThatThrownBy(() -> other.probe(server, TIMEOUT).join())
                     .hasRootCauseInstanceOf(Exception.class)
                     .cause()
                     .isInstanceOf(ServerError.class)
@@ -137,7 +133,7 @@ class DatabaseTlsIT {
                             new TlsFiles(own.resolve("node.pem"), own.resolve("node.key"), own.resolve("ca.pem")))
                     .filter(each -> !node.isEmpty());
             try (DatabaseProbe probe = mysql(login("helio", PASSWORD, files, shown))) {
-                Throwable failure = probe.probeOnce(server.host(), server.port())
+                Throwable failure = probe.probeOnce(server)
                         .handle((answer, thrown) -> thrown)
                         .join();
                 assertThat(String.valueOf(failure)).as(node).contains(node.equals("dc1") ? "null" : "Access denied");
@@ -172,16 +168,10 @@ class DatabaseTlsIT {
             try (DatabaseProbe wrong = mysql(new DatabaseLogin("helio", "wrong", null, true));
                     DatabaseProbe careful = mysql(new DatabaseLogin("helio", PASSWORD, null, false));
                     DatabaseProbe right = mysql(new DatabaseLogin("helio", PASSWORD, null, true))) {
-                assertThatThrownBy(() -> careful.probe(address.host(), address.port(), TIMEOUT)
-                                .join())
+                assertThatThrownBy(() -> careful.probe(address, TIMEOUT).join())
                         .hasMessageContaining("trust-server-keys");
-                assertThatThrownBy(() -> wrong.probe(address.host(), address.port(), TIMEOUT)
-                                .join())
-                        .hasMessageContaining("Access denied");
-                assertThat(right.probe(address.host(), address.port(), TIMEOUT)
-                                .join()
-                                .isWritable())
-                        .isTrue();
+                assertThatThrownBy(() -> wrong.probe(address, TIMEOUT).join()).hasMessageContaining("Access denied");
+                assertThat(right.probe(address, TIMEOUT).join().isWritable()).isTrue();
             }
         }
     }

@@ -187,7 +187,7 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private ServerSession connect() throws ServerError, IOException {
         try {
-            return probe.openSession(address.host(), address.port()).get();
+            return probe.openSession(address).get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ServerError error) {
                 throw error;

@@ -1,21 +1,18 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import javax.crypto.Cipher;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and "Command
@@ -67,13 +64,14 @@ final class MySqlConnection extends SqlConnection {
     private long missingColumns;
     private boolean isKeyRequested;
 
-    MySqlConnection(String host, int port, DatabaseLogin login) {
-        super(host, port, login);
+    MySqlConnection(HostPort server, DatabaseLogin login) {
+        super(server, login);
     }
 
-    void addTo(ChannelPipeline pipeline) {
-        pipeline.addLast(
-                new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, MAX_MESSAGE, 0, 3, 1, 0, true), this);
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        added.pipeline()
+                .addFirst(new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, MAX_MESSAGE, 0, 3, 1, 0, true));
     }
 
     private static void send(ChannelHandlerContext connected, int sequence, ByteBuf payload) {
@@ -84,7 +82,7 @@ final class MySqlConnection extends SqlConnection {
     }
 
     @Override
-    void received(ChannelHandlerContext connected, ByteBuf message) throws Exception {
+    void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError {
         int sequence = message.skipBytes(3).readUnsignedByte();
         int first = message.getUnsignedByte(message.readerIndex());
         if (first == ERROR) {
@@ -92,8 +90,7 @@ final class MySqlConnection extends SqlConnection {
             if (step == Step.GREETING || step == Step.LOGIN) {
                 throw error;
             }
-            step = Step.IDLE;
-            completeQuery(error);
+            endQuery(error);
             return;
         }
         switch (step) {
@@ -101,12 +98,12 @@ final class MySqlConnection extends SqlConnection {
             case LOGIN -> logIn(connected, sequence, message);
             case COLUMN_COUNT -> {
                 if (first == NULL_VALUE) {
-                    throw new ServerError("", "the server requests a file");
+                    throw new ServerError("the server requests a file");
                 }
                 missingColumns = readLength(message);
-                step = missingColumns == 0 ? Step.IDLE : Step.COLUMNS;
+                step = Step.COLUMNS;
                 if (missingColumns == 0) {
-                    completeQuery(null);
+                    endQuery(null);
                 }
             }
             case COLUMNS -> {
@@ -114,15 +111,14 @@ final class MySqlConnection extends SqlConnection {
                     for (int i = 0; i < 4; i++) {
                         message.skipBytes(Math.toIntExact(readLength(message))); // skipped, because decoding is costly
                     }
-                    columns.add(readText(message));
+                    columns.add(readField(message));
                 } else {
                     step = Step.ROWS; // after the packet that ends the columns
                 }
             }
             case ROWS -> {
                 if (first == EOF && message.readableBytes() <= MAX_EOF) {
-                    step = Step.IDLE;
-                    completeQuery(null);
+                    endQuery(null);
                     return;
                 }
                 Map<String, String> row = new HashMap<>();
@@ -130,18 +126,23 @@ final class MySqlConnection extends SqlConnection {
                     if (message.getUnsignedByte(message.readerIndex()) == NULL_VALUE) {
                         message.skipBytes(1);
                     } else {
-                        row.put(column, readText(message));
+                        row.put(column, readField(message));
                     }
                 }
                 addRow(row);
             }
-            case IDLE -> throw new ServerError("", "an unexpected packet");
+            case IDLE -> throw new ServerError("an unexpected packet");
         }
+    }
+
+    private void endQuery(@Nullable ServerError error) {
+        step = Step.IDLE;
+        completeQuery(error);
     }
 
     private void greeted(ChannelHandlerContext connected, int sequence, ByteBuf message) throws ServerError {
         if (message.readUnsignedByte() != 10) {
-            throw new ServerError("", "no MySQL server, or one with an unknown protocol");
+            throw new ServerError("no MySQL server, or one with an unknown protocol");
         }
         readZeroTerminated(message);
         message.skipBytes(Integer.BYTES);
@@ -161,7 +162,7 @@ final class MySqlConnection extends SqlConnection {
         int next = sequence + 1;
         if (login.tls() != null) {
             if ((capabilities & CLIENT_SSL) == 0) {
-                throw new ServerError("", "the server does not offer TLS");
+                throw new ServerError("the server does not offer TLS");
             }
             flags |= CLIENT_SSL;
             send(connected, next++, header(connected, flags));
@@ -196,11 +197,9 @@ final class MySqlConnection extends SqlConnection {
         } else if (first == EOF) {
             String method = readZeroTerminated(message);
             if (!method.equals(NATIVE) && !method.equals(SHA2)) {
-                throw new ServerError(
-                        "",
-                        "login with " + method + " is not supported; use " + SHA2 + " or " + NATIVE
-                                + ". MySQL also says this if it does not know user " + login.user()
-                                + " at the address of this node");
+                throw new ServerError("login with " + method + " is not supported; use " + SHA2 + " or " + NATIVE
+                        + ". MySQL also says this if it does not know user " + login.user()
+                        + " at the address of this node");
             }
             message.readBytes(scramble);
             send(connected, sequence + 1, connected.alloc().buffer().writeBytes(proof(method)));
@@ -209,7 +208,6 @@ final class MySqlConnection extends SqlConnection {
             if (next == FULL_LOGIN) {
                 if (login.tls() == null && !login.trustsKeys()) {
                     throw new ServerError(
-                            "",
                             "the server requests the password, but its identity is unverified: set ca for TLS, or"
                                     + " trust-server-keys in a trusted network");
                 }
@@ -223,9 +221,8 @@ final class MySqlConnection extends SqlConnection {
                                 : response.writeBytes(utf8(login.password())).writeByte(0));
             } else if (next == '-' && isKeyRequested && message.readableBytes() < MAX_KEY) {
                 isKeyRequested = false; // one key for each login
-                String key = message.readCharSequence(message.readableBytes(), StandardCharsets.US_ASCII)
-                        .toString();
-                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encryptedPassword(key)));
+                byte[] encrypted = encryptedPassword(readRest(message));
+                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encrypted));
             }
             // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no response
         }
@@ -235,17 +232,14 @@ final class MySqlConnection extends SqlConnection {
      * @param key the server's public key in PEM
      */
     private byte[] encryptedPassword(String key) throws ServerError {
-        byte[] password = Arrays.copyOf(utf8(login.password()), utf8(login.password()).length + 1);
-        for (int i = 0; i < password.length; i++) {
-            password[i] ^= scramble[i % SCRAMBLE];
-        }
+        byte[] password = xor(utf8(login.password() + "\0"), scramble);
         try {
             byte[] der = Base64.getMimeDecoder().decode(key.replaceAll("-----[A-Z ]+-----", ""));
             Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPWithSHA-1AndMGF1Padding");
             cipher.init(Cipher.ENCRYPT_MODE, KeyFactory.getInstance("RSA").generatePublic(new X509EncodedKeySpec(der)));
             return cipher.doFinal(password);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new ServerError("", "the server's public key cannot be used: " + e.getMessage());
+            throw new ServerError("the server's public key cannot be used: " + e.getMessage());
         }
     }
 
@@ -254,48 +248,23 @@ final class MySqlConnection extends SqlConnection {
         if (login.password().isEmpty()) {
             return new byte[0];
         }
-        byte[] password = utf8(login.password());
         String algorithm = method.equals(SHA2) ? "SHA-256" : "SHA-1";
-        byte[] once = digest(algorithm, password);
+        byte[] once = digest(algorithm, utf8(login.password()));
         byte[] twice = digest(algorithm, once);
         byte[] mask = method.equals(SHA2) ? digest(algorithm, twice, scramble) : digest(algorithm, scramble, twice);
-        for (int i = 0; i < once.length; i++) {
-            once[i] ^= mask[i];
-        }
-        return once;
-    }
-
-    private static byte[] digest(String algorithm, byte[]... parts) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance(algorithm);
-            for (byte[] part : parts) {
-                digest.update(part);
-            }
-            return digest.digest();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return xor(once, mask);
     }
 
     private static ServerError error(ByteBuf message) {
         message.skipBytes(1);
         int code = message.readUnsignedShortLE();
-        String text = message.readCharSequence(message.readableBytes(), StandardCharsets.UTF_8)
-                .toString();
+        String text = readRest(message);
         // SQLSTATE, which is missing before the login
         return new ServerError(Integer.toString(code), text.startsWith("#") ? text.substring(6) : text);
     }
 
-    private static String readZeroTerminated(ByteBuf message) {
-        String text = message.readCharSequence(message.bytesBefore((byte) 0), StandardCharsets.UTF_8)
-                .toString();
-        message.skipBytes(1);
-        return text;
-    }
-
-    private static String readText(ByteBuf message) {
-        return message.readCharSequence(Math.toIntExact(readLength(message)), StandardCharsets.UTF_8)
-                .toString();
+    private static String readField(ByteBuf message) {
+        return readText(message, Math.toIntExact(readLength(message)));
     }
 
     /** Reads a "length-encoded integer". */

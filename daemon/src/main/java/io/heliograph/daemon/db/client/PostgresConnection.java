@@ -1,17 +1,14 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
@@ -39,8 +36,8 @@ final class PostgresConnection extends SqlConnection {
     private String clientNonce = "";
     private byte[] serverSignature = new byte[0];
 
-    PostgresConnection(String host, int port, DatabaseLogin login) {
-        super(host, port, login);
+    PostgresConnection(HostPort server, DatabaseLogin login) {
+        super(server, login);
     }
 
     @Override
@@ -58,39 +55,26 @@ final class PostgresConnection extends SqlConnection {
         connected
                 .pipeline()
                 .addBefore(connected.name(), "messages", new LengthFieldBasedFrameDecoder(MAX_MESSAGE, 1, 4, -4, 0));
-        ByteBuf parameters = connected.alloc().buffer();
-        for (String each :
-                new String[] {"user", login.user(), "database", "postgres", "application_name", "heliograph"}) {
-            parameters.writeBytes(utf8(each)).writeByte(0);
-        }
-        parameters.writeByte(0);
-        connected.write(connected
-                .alloc()
-                .buffer()
-                .writeInt(2 * Integer.BYTES + parameters.readableBytes())
-                .writeInt(PROTOCOL));
-        connected.writeAndFlush(parameters);
+        byte[] parameters = utf8("user\0" + login.user() + "\0database\0postgres\0application_name\0heliograph\0\0");
+        ByteBuf startup = connected.alloc().buffer().writeInt(2 * Integer.BYTES + parameters.length);
+        connected.writeAndFlush(startup.writeInt(PROTOCOL).writeBytes(parameters));
     }
 
     private static void send(ChannelHandlerContext connected, char type, byte[]... parts) {
-        int length = Integer.BYTES;
-        for (byte[] part : parts) {
-            length += part.length;
-        }
-        ByteBuf message = connected.alloc().buffer().writeByte(type).writeInt(length);
+        ByteBuf message = connected.alloc().buffer().writeByte(type).writeInt(0);
         for (byte[] part : parts) {
             message.writeBytes(part);
         }
-        connected.writeAndFlush(message);
+        connected.writeAndFlush(message.setInt(1, message.readableBytes() - 1)); // the length excludes the type
     }
 
     @Override
-    void received(ChannelHandlerContext connected, ByteBuf message) throws Exception {
+    void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError {
         if (isTlsRequested) {
             isTlsRequested = false;
             // extra bytes may have been injected by a man in the middle (CVE-2021-23222)
             if (message.readableBytes() != 1 || message.readByte() != 'S' || login.tls() == null) {
-                throw new ServerError("", "the server does not offer TLS");
+                throw new ServerError("the server does not offer TLS");
             }
             startTls(connected, login.tls());
             start(connected);
@@ -109,7 +93,7 @@ final class PostgresConnection extends SqlConnection {
             case 'T' -> {
                 columns.clear();
                 for (int i = message.readUnsignedShort(); i > 0; i--) {
-                    columns.add(readText(message));
+                    columns.add(readZeroTerminated(message));
                     message.skipBytes(18);
                 }
             }
@@ -119,10 +103,7 @@ final class PostgresConnection extends SqlConnection {
                 for (int i = 0; i < count; i++) {
                     int length = message.readInt();
                     if (length >= 0) {
-                        row.put(
-                                columns.get(i),
-                                message.readCharSequence(length, StandardCharsets.UTF_8)
-                                        .toString());
+                        row.put(columns.get(i), readText(message, length));
                     }
                 }
                 addRow(row);
@@ -140,13 +121,13 @@ final class PostgresConnection extends SqlConnection {
         }
     }
 
-    private void logIn(ChannelHandlerContext connected, ByteBuf message) throws Exception {
+    private void logIn(ChannelHandlerContext connected, ByteBuf message) throws ServerError {
         int method = message.readInt();
         switch (method) {
             case 0 -> {}
             case 3 -> {
                 if (login.tls() == null) {
-                    throw new ServerError("", "the server requests the password, which needs TLS");
+                    throw new ServerError("the server requests the password, which needs TLS");
                 }
                 send(connected, 'p', utf8(login.password()), new byte[1]);
             }
@@ -157,29 +138,25 @@ final class PostgresConnection extends SqlConnection {
                 send(connected, 'p', utf8("md5" + md5(utf8(inner), salt)), new byte[1]);
             }
             case 10 -> startScram(connected, message);
-            case 11 -> continueScram(connected, rest(message));
+            case 11 -> continueScram(connected, readRest(message));
             case 12 -> {
-                if (!rest(message).equals("v=" + Base64.getEncoder().encodeToString(serverSignature))) {
-                    throw new ServerError("", "the server does not know the password of " + login.user());
+                if (!readRest(message).equals("v=" + Base64.getEncoder().encodeToString(serverSignature))) {
+                    throw new ServerError("the server does not know the password of " + login.user());
                 }
             }
-            default -> throw new ServerError("", "unsupported login method " + method + "; use scram-sha-256");
+            default -> throw new ServerError("unsupported login method " + method + "; use scram-sha-256");
         }
     }
 
-    private static String md5(byte[]... parts) throws GeneralSecurityException {
-        MessageDigest digest = MessageDigest.getInstance("MD5");
-        for (byte[] part : parts) {
-            digest.update(part);
-        }
-        return HexFormat.of().formatHex(digest.digest());
+    private static String md5(byte[]... parts) {
+        return HexFormat.of().formatHex(digest("MD5", parts));
     }
 
     // ---- SCRAM-SHA-256 (RFC 5802, RFC 7677)
 
     private void startScram(ChannelHandlerContext connected, ByteBuf methods) throws ServerError {
-        if (!rest(methods).contains(SCRAM + "\0")) {
-            throw new ServerError("", "the server does not offer " + SCRAM);
+        if (!readRest(methods).contains(SCRAM + "\0")) {
+            throw new ServerError("the server does not offer " + SCRAM);
         }
         byte[] random = new byte[18];
         new SecureRandom().nextBytes(random);
@@ -189,7 +166,7 @@ final class PostgresConnection extends SqlConnection {
         send(connected, 'p', utf8(SCRAM + "\0"), length, first);
     }
 
-    private void continueScram(ChannelHandlerContext connected, String challenge) throws Exception {
+    private void continueScram(ChannelHandlerContext connected, String challenge) throws ServerError {
         Map<Character, String> fields = new HashMap<>();
         for (String field : challenge.split(",")) {
             fields.put(field.charAt(0), field.substring(2));
@@ -197,7 +174,7 @@ final class PostgresConnection extends SqlConnection {
         String nonce = fields.getOrDefault('r', "");
         int iterations = Integer.parseInt(fields.getOrDefault('i', "0"));
         if (clientNonce.isEmpty() || !nonce.startsWith(clientNonce) || iterations < 1 || iterations > MAX_ITERATIONS) {
-            throw new ServerError("", "an invalid challenge");
+            throw new ServerError("an invalid challenge");
         }
         byte[] salt = Base64.getDecoder().decode(fields.getOrDefault('s', ""));
         String last = NO_BINDING + ",r=" + nonce;
@@ -213,12 +190,8 @@ final class PostgresConnection extends SqlConnection {
     }
 
     private void prove(ChannelHandlerContext connected, byte[] salted, byte[] signed, String last) {
-        byte[] proof = hmac(salted, utf8("Client Key"));
-        byte[] signature =
-                hmac(compute(() -> MessageDigest.getInstance("SHA-256").digest(proof)), signed);
-        for (int i = 0; i < proof.length; i++) {
-            proof[i] ^= signature[i];
-        }
+        byte[] clientKey = hmac(salted, utf8("Client Key"));
+        byte[] proof = xor(hmac(digest("SHA-256", clientKey), signed), clientKey);
         serverSignature = hmac(hmac(salted, utf8("Server Key")), signed);
         send(connected, 'p', utf8(last + ",p=" + Base64.getEncoder().encodeToString(proof)));
     }
@@ -238,38 +211,17 @@ final class PostgresConnection extends SqlConnection {
         });
     }
 
-    /** Every JVM has these algorithms. */
-    private static byte[] compute(Callable<byte[]> computation) {
-        try {
-            return computation.call();
-        } catch (Exception e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
     // ---- messages
 
     private static ServerError error(ByteBuf message) {
         String code = "";
         String text = "";
         for (int field = message.readByte(); field != 0; field = message.readByte()) {
-            String value = readText(message);
+            String value = readZeroTerminated(message);
             code = field == 'C' ? value : code;
             text = field == 'M' ? value : text;
         }
         return new ServerError(code, text);
-    }
-
-    private static String rest(ByteBuf message) {
-        return message.readCharSequence(message.readableBytes(), StandardCharsets.UTF_8)
-                .toString();
-    }
-
-    private static String readText(ByteBuf message) {
-        String text = message.readCharSequence(message.bytesBefore((byte) 0), StandardCharsets.UTF_8)
-                .toString();
-        message.skipBytes(1);
-        return text;
     }
 
     @Override

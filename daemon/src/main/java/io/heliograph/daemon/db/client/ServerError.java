@@ -7,9 +7,12 @@ public final class ServerError extends Exception {
 
     private final String code;
 
-    /**
-     * @param code error number of MySQL, or SQLSTATE of PostgreSQL; empty if this client rejects the response
-     */
+    /** For a response that this client rejects. */
+    ServerError(String message) {
+        this("", message);
+    }
+
+    /** With the error number of MySQL, or the SQLSTATE of PostgreSQL. */
     public ServerError(String code, String message) {
         super(message);
         this.code = code;

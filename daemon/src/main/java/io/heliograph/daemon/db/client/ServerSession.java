@@ -42,7 +42,7 @@ final class ServerSession implements AutoCloseable {
 
     /** Queries the server's status. Throws like {@link #run}. */
     ServerStatus status(Duration timeout) throws ServerError, IOException {
-        return await(DatabaseProbe.probeMySql(connection, Duration.ZERO), timeout);
+        return await(StatusQueries.mysql(connection, Duration.ZERO), timeout);
     }
 
     <T> T await(CompletableFuture<T> response, Duration timeout) throws ServerError, IOException {

@@ -1,14 +1,17 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -41,8 +44,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     volatile @Nullable Long noSourceNanos;
 
     final DatabaseLogin login;
-    private final String host;
-    private final int port;
+    private final HostPort server;
     private @Nullable ChannelHandlerContext context;
 
     // the query in progress
@@ -51,9 +53,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     private final List<Map<String, String>> rows = new ArrayList<>();
     private int received;
 
-    SqlConnection(String host, int port, DatabaseLogin login) {
-        this.host = host;
-        this.port = port;
+    SqlConnection(HostPort server, DatabaseLogin login) {
+        this.server = server;
         this.login = login;
     }
 
@@ -67,8 +68,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         CompletableFuture<List<Map<String, String>>> future = new CompletableFuture<>();
         ChannelHandlerContext connected = context;
         if (connected == null) {
-            future.completeExceptionally(new IOException("not connected"));
-            return future;
+            return CompletableFuture.failedFuture(new IOException("not connected"));
         }
         connected.executor().execute(() -> {
             if (result != null || !connected.channel().isActive()) {
@@ -86,7 +86,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     abstract void sendQuery(ChannelHandlerContext connected, String sql);
 
-    abstract void received(ChannelHandlerContext connected, ByteBuf message) throws Exception;
+    abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError;
 
     boolean isOpen() {
         ChannelHandlerContext connected = context;
@@ -111,11 +111,11 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     private void count(int bytes) throws ServerError {
         received += bytes;
         if (received > MAX_RESPONSE) {
-            throw new ServerError("", "the response is too large");
+            throw new ServerError("the response is too large");
         }
     }
 
-    void completeQuery(@Nullable ServerError error) {
+    void completeQuery(@Nullable Throwable error) {
         CompletableFuture<List<Map<String, String>>> ended = result;
         result = null;
         if (ended != null && error != null) {
@@ -127,7 +127,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     /** Starts TLS, before anything secret is sent. */
     void startTls(ChannelHandlerContext connected, SSLContext tls) {
-        SSLEngine engine = tls.createSSLEngine(host, port);
+        SSLEngine engine = tls.createSSLEngine(server.host(), server.port());
         engine.setUseClientMode(true);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -137,6 +137,47 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    static String readText(ByteBuf message, int length) {
+        return message.readCharSequence(length, StandardCharsets.UTF_8).toString();
+    }
+
+    static String readRest(ByteBuf message) {
+        return readText(message, message.readableBytes());
+    }
+
+    static String readZeroTerminated(ByteBuf message) {
+        String text = readText(message, message.bytesBefore((byte) 0));
+        message.skipBytes(1);
+        return text;
+    }
+
+    static byte[] digest(String algorithm, byte[]... parts) {
+        return compute(() -> {
+            MessageDigest digest = MessageDigest.getInstance(algorithm);
+            for (byte[] part : parts) {
+                digest.update(part);
+            }
+            return digest.digest();
+        });
+    }
+
+    /** Masks the bytes in place, repeating a mask that is shorter. */
+    static byte[] xor(byte[] bytes, byte[] mask) {
+        for (int i = 0; i < bytes.length; i++) {
+            bytes[i] ^= mask[i % mask.length];
+        }
+        return bytes;
+    }
+
+    /** For algorithms that every JVM has. */
+    static byte[] compute(Callable<byte[]> computation) {
+        try {
+            return computation.call();
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     // ---- Netty
@@ -156,12 +197,12 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     public void exceptionCaught(ChannelHandlerContext connected, Throwable cause) {
         if (cause.getCause() instanceof SSLException tls) {
-            fail(new ServerError("", "TLS: " + tls.getMessage()));
+            fail(new ServerError("TLS: " + tls.getMessage()));
         } else if (cause instanceof IOException || cause instanceof ServerError) {
             fail(cause);
         } else {
             // the peer is up, but does not speak the protocol
-            fail(new ServerError("", "invalid response: " + cause.getMessage()));
+            fail(new ServerError("invalid response: " + cause.getMessage()));
         }
         connected.close();
     }
@@ -174,10 +215,6 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     private void fail(Throwable cause) {
         loggedIn.completeExceptionally(cause);
-        CompletableFuture<List<Map<String, String>>> ended = result;
-        result = null;
-        if (ended != null) {
-            ended.completeExceptionally(cause);
-        }
+        completeQuery(cause);
     }
 }

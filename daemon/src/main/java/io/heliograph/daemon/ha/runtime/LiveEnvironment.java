@@ -5,7 +5,6 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
-import io.heliograph.daemon.db.client.RoleProbe;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Controller;
@@ -183,7 +182,7 @@ final class LiveEnvironment implements AutoCloseable {
             HostPort server = disconnect.server();
             probedBy.remove(server);
             unreachable.remove(server);
-            settings.probes().values().forEach(probe -> probe.forget(server.host(), server.port()));
+            settings.probes().values().forEach(probe -> probe.forget(server));
         } else if (effect instanceof Effect.TransferLeadership) {
             transferLeadership();
         }
@@ -191,7 +190,7 @@ final class LiveEnvironment implements AutoCloseable {
 
     private void start(long id, Call<?> call) {
         if (call instanceof Call.Probe probe) {
-            complete(id, () -> probe(probe), RoleProbe::outcomeOf);
+            complete(id, () -> probe(probe), DatabaseProbe::outcomeOf);
         } else if (call instanceof Call.AskPeers ask) {
             complete(id, () -> reportsOfVoters(ask.aliases()), failure -> List.of());
         } else if (call instanceof Call.FencePeers fence) {
@@ -251,9 +250,9 @@ final class LiveEnvironment implements AutoCloseable {
         HostPort server = call.server();
         DatabaseProbe probe = Objects.requireNonNull(settings.probes().get(call.kind()));
         probedBy.put(server, probe);
-        return probe.probe(server.host(), server.port(), call.maxConnectionAge())
+        return probe.probe(server, call.maxConnectionAge())
                 .thenApply(Outcome::ok)
-                .exceptionally(RoleProbe::outcomeOf)
+                .exceptionally(DatabaseProbe::outcomeOf)
                 .whenComplete((outcome, never) -> {
                     if (outcome.state() == Outcome.State.UNREACHABLE && probedBy.containsKey(server)) {
                         unreachable.add(server);

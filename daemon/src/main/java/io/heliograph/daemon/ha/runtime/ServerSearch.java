@@ -3,8 +3,8 @@ package io.heliograph.daemon.ha.runtime;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.db.client.RoleProbe;
-import io.heliograph.daemon.db.client.RoleProbe.Replicas;
+import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.DatabaseProbe.Replicas;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.rules.ServerNames;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * Discovers the servers of a cluster by following replication from seed servers up to the master, and from there down
  * to all replicas. Probes only servers that an administrator has named, and returns the addresses of the others.
  *
- * <p>Threads: callbacks run on the threads of the {@link RoleProbe}.
+ * <p>Threads: callbacks run on the threads of the {@link DatabaseProbe}.
  */
 public final class ServerSearch {
 
@@ -45,7 +45,8 @@ public final class ServerSearch {
      */
     public record Result(Map<HostPort, ProbeResult> servers, List<HostPort> notProbed, List<String> warnings) {}
 
-    private final RoleProbe probe;
+    private final Function<HostPort, CompletableFuture<ServerStatus>> queryStatus;
+    private final Function<HostPort, CompletableFuture<Replicas>> queryReplicas;
     private final Set<HostPort> allowlist = new HashSet<>();
     private final Set<HostPort> notProbed = ConcurrentHashMap.newKeySet();
     private final Map<HostPort, CompletableFuture<ProbeResult>> probes = new ConcurrentHashMap<>();
@@ -54,8 +55,11 @@ public final class ServerSearch {
     /** Number of replicas of each server, by its identity; -1 until it is known. */
     private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
 
-    ServerSearch(RoleProbe probe) {
-        this.probe = probe;
+    ServerSearch(
+            Function<HostPort, CompletableFuture<ServerStatus>> queryStatus,
+            Function<HostPort, CompletableFuture<Replicas>> queryReplicas) {
+        this.queryStatus = queryStatus;
+        this.queryReplicas = queryReplicas;
     }
 
     /**
@@ -77,7 +81,7 @@ public final class ServerSearch {
                 .thenApply(done -> result());
     }
 
-    private static <T> CompletableFuture<Void> all(Collection<T> each, Function<T, CompletableFuture<Void>> action) {
+    private static <T> CompletableFuture<Void> all(Collection<T> each, Function<T, CompletableFuture<?>> action) {
         return CompletableFuture.allOf(each.stream().map(action).toArray(CompletableFuture<?>[]::new));
     }
 
@@ -89,18 +93,17 @@ public final class ServerSearch {
             }
             return CompletableFuture.completedFuture(ProbeResult.without(State.NOT_PROBED, ""));
         }
-        return probes.computeIfAbsent(address, unused -> probe.probeOnce(address.host(), address.port())
-                .handle((server, failure) -> {
-                    if (failure != null) {
-                        return ProbeResult.failed(RoleProbe.outcomeOf(failure));
-                    }
-                    Source source = server.sources().stream().findFirst().orElse(null);
-                    return ProbeResult.reachable(
-                                    server.isWritable(),
-                                    source == null ? null : ServerNames.addressOf(source),
-                                    source != null && source.isReceiving())
-                            .with(server);
-                }));
+        return probes.computeIfAbsent(address, unused -> queryStatus
+                .apply(address)
+                .handle((status, failure) ->
+                        failure == null ? resultOf(status) : ProbeResult.failed(DatabaseProbe.outcomeOf(failure))));
+    }
+
+    private static ProbeResult resultOf(ServerStatus status) {
+        Source source = status.sources().stream().findFirst().orElse(null);
+        HostPort address = source == null ? null : ServerNames.addressOf(source);
+        return ProbeResult.reachable(status.isWritable(), address, source != null && source.isReceiving())
+                .with(status);
     }
 
     private CompletableFuture<Void> list(HostPort address) {
@@ -133,14 +136,10 @@ public final class ServerSearch {
     private CompletableFuture<Void> followSources(ServerStatus server) {
         // a master can replicate from another cluster, and a replica can have a source there, too
         List<HostPort> sources = server.isWritable() ? List.of() : addresses(server);
-        return all(sources, this::probeSource).thenCompose(done -> {
+        return all(sources, this::probeOnce).thenCompose(done -> {
             List<HostPort> known = sources.stream().filter(this::isFound).toList();
             return all(known.isEmpty() ? sources : known, each -> follow(each, true));
         });
-    }
-
-    private CompletableFuture<Void> probeSource(HostPort address) {
-        return probeOnce(address).thenAccept(result -> {});
     }
 
     /** Whether a server was found, perhaps by another name. */
@@ -164,21 +163,21 @@ public final class ServerSearch {
     }
 
     private CompletableFuture<Void> followReplicas(HostPort address, ServerStatus server) {
-        return probe.replicas(address.host(), address.port()).thenCompose(connected -> {
+        return queryReplicas.apply(address).thenCompose(connected -> {
             replicas.put(identity(server), Math.max(server.replicas(), connected.count()));
             List<HostPort> candidates = candidates(connected);
-            Set<HostPort> confirmed = ConcurrentHashMap.newKeySet();
-            return all(candidates, each -> probeOnce(each)
-                            .thenCompose(result -> all(addresses(result.server()), this::probeSource))
-                            .thenRun(() -> {
-                                if (isReplica(probeOnce(each).join().server(), server, !server.isMariaDb())) {
-                                    confirmed.add(each);
-                                }
-                            }))
-                    // in this order, because the first name counts
-                    .thenCompose(done ->
-                            all(candidates.stream().filter(confirmed::contains).toList(), each -> follow(each, false)));
+            return all(candidates, this::probeWithSources).thenCompose(done -> {
+                // keeps their order, because the first name counts
+                List<HostPort> confirmed = candidates.stream()
+                        .filter(each -> isReplica(probeOnce(each).join().server(), server, !server.isMariaDb()))
+                        .toList();
+                return all(confirmed, each -> follow(each, false));
+            });
         });
+    }
+
+    private CompletableFuture<Void> probeWithSources(HostPort address) {
+        return probeOnce(address).thenCompose(result -> all(addresses(result.server()), this::probeOnce));
     }
 
     private static List<HostPort> candidates(Replicas connected) {

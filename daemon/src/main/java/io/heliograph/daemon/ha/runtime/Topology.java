@@ -163,7 +163,8 @@ public final class Topology implements AutoCloseable {
      */
     public CompletableFuture<ServerSearch.Result> find(
             Monitoring.Kind kind, List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
-        return new ServerSearch(Objects.requireNonNull(settings.probes().get(kind))).run(from, monitored, allowed);
+        DatabaseProbe probe = Objects.requireNonNull(settings.probes().get(kind));
+        return new ServerSearch(probe::probeOnce, probe::replicas).run(from, monitored, allowed);
     }
 
     /**

@@ -178,8 +178,8 @@ class HostileServerTest {
     }
 
     private void expectFailure(DatabaseProbe probe) {
-        assertThatThrownBy(() ->
-                        probe.probe("127.0.0.1", server.getLocalPort(), TIMEOUT).join())
+        assertThatThrownBy(() -> probe.probe(new HostPort("127.0.0.1", server.getLocalPort()), TIMEOUT)
+                        .join())
                 .isInstanceOf(Exception.class);
     }
 
@@ -195,7 +195,8 @@ class HostileServerTest {
             for (int i = 0; i < 3; i++) {
                 expectFailure(probe);
                 long started = System.nanoTime();
-                assertThatThrownBy(() -> probe.probe("127.0.0.1", port, TIMEOUT).join())
+                assertThatThrownBy(() -> probe.probe(new HostPort("127.0.0.1", port), TIMEOUT)
+                                .join())
                         .hasMessageContaining("refused");
                 assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(TIMEOUT.dividedBy(2));
             }
@@ -263,8 +264,8 @@ class HostileServerTest {
         String gtids = IntStream.range(1, 4_000).mapToObj(i -> i + "-7-" + i).collect(Collectors.joining(","));
         respond(role("position", gtids), List.of());
         try (DatabaseProbe probe = probe(false)) {
-            assertThatThrownBy(() ->
-                            probe.probeOnce("127.0.0.1", server.getLocalPort()).join())
+            assertThatThrownBy(() -> probe.probeOnce(new HostPort("127.0.0.1", server.getLocalPort()))
+                            .join())
                     .hasMessageContaining("its GTIDs have " + gtids.length());
         }
     }
@@ -278,8 +279,8 @@ class HostileServerTest {
                         .toList());
         try (DatabaseProbe probe = probe(false);
                 ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            assertThatThrownBy(() ->
-                            probe.probeOnce("127.0.0.1", server.getLocalPort()).join())
+            assertThatThrownBy(() -> probe.probeOnce(new HostPort("127.0.0.1", server.getLocalPort()))
+                            .join())
                     .hasMessageContaining("reports 4500 sources");
             HostPort monitored = new HostPort("127.0.0.1", 3306);
             for (int i = 0; i < 4_500; i++) {
@@ -287,7 +288,9 @@ class HostileServerTest {
             }
             int port = closed.getLocalPort();
             closed.close();
-            assertThatThrownBy(() -> probe.probeOnce("localhost", port).join()).hasMessageContaining("refused");
+            assertThatThrownBy(() ->
+                            probe.probeOnce(new HostPort("localhost", port)).join())
+                    .hasMessageContaining("refused");
         }
     }
 
@@ -295,7 +298,7 @@ class HostileServerTest {
     void when_a_server_sends_a_long_value_then_it_is_truncated() {
         respond(role("run", "1".repeat(200_000)), List.of());
         try (DatabaseProbe probe = probe(false)) {
-            assertThat(probe.probeOnce("127.0.0.1", server.getLocalPort())
+            assertThat(probe.probeOnce(new HostPort("127.0.0.1", server.getLocalPort()))
                             .join()
                             .run())
                     .hasSize(300);
@@ -309,12 +312,13 @@ class HostileServerTest {
         try (DatabaseProbe probe = DatabaseProbe.mysql(named -> null, named -> null, TIMEOUT)) {
             int port = server.getLocalPort();
             for (CompletableFuture<?> attempt : List.of(
-                    probe.probe("127.0.0.1", port, TIMEOUT),
-                    probe.probeOnce("127.0.0.1", port),
-                    probe.openSession("127.0.0.1", port))) {
+                    probe.probe(new HostPort("127.0.0.1", port), TIMEOUT),
+                    probe.probeOnce(new HostPort("127.0.0.1", port)),
+                    probe.openSession(new HostPort("127.0.0.1", port)))) {
                 assertThatThrownBy(attempt::join).hasMessageContaining("no administrator has named this server");
             }
-            assertThat(probe.replicas("127.0.0.1", port).join().addresses()).isEmpty();
+            assertThat(probe.replicas(new HostPort("127.0.0.1", port)).join().addresses())
+                    .isEmpty();
             assertThatThrownBy(server::accept).isInstanceOf(SocketTimeoutException.class);
         }
     }

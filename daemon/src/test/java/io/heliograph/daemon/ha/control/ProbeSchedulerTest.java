@@ -8,7 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.db.client.RoleProbe;
+import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
@@ -66,7 +66,7 @@ class ProbeSchedulerTest {
     private Outcome<ServerStatus> outcome(Call.Probe probe) {
         return answers.get(probe.server().host())
                 .thenApply(Outcome::ok)
-                .exceptionally(RoleProbe::outcomeOf)
+                .exceptionally(DatabaseProbe::outcomeOf)
                 .join();
     }
 

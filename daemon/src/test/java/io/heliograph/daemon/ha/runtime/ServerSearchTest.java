@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.db.client.RoleProbe;
+import io.heliograph.daemon.db.client.DatabaseProbe.Replicas;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.model.TestServers;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Discovery of servers that respond at once. */
-class ServerSearchTest implements RoleProbe {
+class ServerSearchTest {
 
     private static final HostPort DB1 = new HostPort("db1", 3306);
     private static final HostPort DB2 = new HostPort("db2", 3306);
@@ -53,7 +52,9 @@ class ServerSearchTest implements RoleProbe {
     }
 
     private ServerSearch.Result find(List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
-        return new ServerSearch(this).run(from, monitored, allowed).join();
+        return new ServerSearch(this::probe, this::replicas)
+                .run(from, monitored, allowed)
+                .join();
     }
 
     private void answerReplica(String host, String id, String source) {
@@ -127,30 +128,12 @@ class ServerSearchTest implements RoleProbe {
                 .containsOnlyKeys(DB1, DB2, db3, new HostPort("db4", 3306));
     }
 
-    @Override
-    public CompletableFuture<ServerStatus> probe(String host, int port, Duration maxAge) {
-        throw new AssertionError("discovery must not use the monitoring connections");
+    private CompletableFuture<ServerStatus> probe(HostPort server) {
+        probeCounts.merge(server.host(), 1, Integer::sum);
+        return answers.getOrDefault(server.host(), CompletableFuture.failedFuture(new TimeoutException()));
     }
 
-    @Override
-    public CompletableFuture<ServerStatus> probeOnce(String host, int port) {
-        probeCounts.merge(host, 1, Integer::sum);
-        return answers.getOrDefault(host, CompletableFuture.failedFuture(new TimeoutException()));
+    private CompletableFuture<Replicas> replicas(HostPort server) {
+        return CompletableFuture.completedFuture(replicas.getOrDefault(server.host(), new Replicas(0, List.of())));
     }
-
-    @Override
-    public CompletableFuture<Replicas> replicas(String host, int port) {
-        return CompletableFuture.completedFuture(replicas.getOrDefault(host, new Replicas(0, List.of())));
-    }
-
-    @Override
-    public boolean isSameHost(HostPort server, String name) {
-        return server.host().equals(name);
-    }
-
-    @Override
-    public void forget(String host, int port) {}
-
-    @Override
-    public void close() {}
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class DatabaseProbeTest {
+class StatusQueriesTest {
 
     @ParameterizedTest
     @CsvSource({"Yes,Yes,0,true", "Yes,No,0,true", "Yes,No,1062,false", "Connecting,Yes,0,false", "No,No,0,false"})
@@ -18,8 +18,8 @@ class DatabaseProbeTest {
                 Map.of("Slave_IO_Running", connection, "Slave_SQL_Running", applier, "Last_SQL_Errno", error);
         Map<String, String> mysql =
                 Map.of("Replica_IO_Running", connection, "Replica_SQL_Running", applier, "Last_SQL_Errno", error);
-        assertThat(DatabaseProbe.mysqlSource(mariaDb, true).isReceiving()).isEqualTo(isReceiving);
-        assertThat(DatabaseProbe.mysqlSource(mysql, false).isReceiving()).isEqualTo(isReceiving);
+        assertThat(StatusQueries.mysqlSource(mariaDb, true).isReceiving()).isEqualTo(isReceiving);
+        assertThat(StatusQueries.mysqlSource(mysql, false).isReceiving()).isEqualTo(isReceiving);
     }
 
     @Test
@@ -28,8 +28,8 @@ class DatabaseProbeTest {
                 Map.of("Slave_IO_Running", "No", "Master_Log_File", "log.7", "Read_Master_Log_Pos", "4");
         Map<String, String> lost =
                 Map.of("Replica_IO_Running", "Connecting", "Source_Log_File", "log.7", "Read_Source_Log_Pos", "4");
-        assertThat(DatabaseProbe.received(List.of(stopped))).isEqualTo("log.74");
-        assertThat(DatabaseProbe.received(List.of(lost))).isEmpty();
-        assertThat(DatabaseProbe.received(List.of(stopped, stopped))).isEmpty();
+        assertThat(StatusQueries.received(List.of(stopped))).isEqualTo("log.74");
+        assertThat(StatusQueries.received(List.of(lost))).isEmpty();
+        assertThat(StatusQueries.received(List.of(stopped, stopped))).isEmpty();
     }
 }

@@ -1,0 +1,393 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
+import io.heliograph.daemon.db.ServerStatus.Source;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The queries for a {@link ServerStatus}, and the conversion of their rows. A failed query fails the future like {@link SqlConnection#query}. */
+final class StatusQueries {
+
+    /** MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which reveals restarts. */
+    private static final String MYSQL_STATUS =
+            """
+            select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account
+            /*M! , @@global.gtid_current_pos as position,
+                 concat_ws(',', @@global.gtid_binlog_state, @@global.gtid_slave_pos) as history,
+                 (select unix_timestamp() - variable_value from information_schema.global_status
+                  where variable_name = 'UPTIME') as run,
+                 (select variable_value from information_schema.global_status
+                  where variable_name = 'SLAVES_CONNECTED') as replicas,
+                 (select variable_value from information_schema.global_status
+                  where variable_name = 'BINLOG_SNAPSHOT_FILE' and variable_value like '%.%') as log,
+                 concat('log_bin=', @@global.log_bin, ' log_slave_updates=', @@global.log_slave_updates,
+                        ' slave_net_timeout=', @@global.slave_net_timeout,
+                        ' rpl_semi_sync_slave_enabled=', @@global.rpl_semi_sync_slave_enabled,
+                        ' rpl_semi_sync_master_enabled=', @@global.rpl_semi_sync_master_enabled,
+                        ' rpl_semi_sync_master_timeout=', @@global.rpl_semi_sync_master_timeout,
+                        ' rpl_semi_sync_master_wait_no_slave=', @@global.rpl_semi_sync_master_wait_no_slave,
+                        ' rpl_semi_sync_master_wait_point=', @@global.rpl_semi_sync_master_wait_point) as settings */
+            /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
+                 (select unix_timestamp() - variable_value from performance_schema.global_status
+                  where variable_name = 'Uptime') as run,
+                 (select group_concat(variable_name, '=', variable_value separator ' ') from performance_schema.global_variables
+                  where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
+                      'replica_net_timeout') or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings */""";
+
+    /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
+    private static final String MYSQL_GROUP =
+            """
+            select member_id, member_host, member_port, member_state, @@global.server_uuid as uuid
+            from performance_schema.replication_group_members
+            where member_state = 'OFFLINE' or member_role = 'PRIMARY' and 2 * (select count(*) from performance_schema.replication_group_members
+                where member_state in ('ONLINE', 'RECOVERING')) > (select count(*) from performance_schema.replication_group_members)""";
+
+    /** Limits what a hostile server can make this node store. */
+    private static final int MAX_SOURCES = 50;
+    /** Maximum total length of the GTID sets in one response. */
+    private static final int MAX_GTIDS = 1 << 14;
+    /** Other values are truncated to this length. */
+    private static final int MAX_TEXT = 300;
+
+    private static final int MAX_SETTINGS = 3_000;
+
+    private static final Set<String> GTIDS = Set.of("position", "history", "Gtid_IO_Pos", "Retrieved_Gtid_Set");
+
+    private static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", "1142");
+    /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
+    private static final String OLDEST_MARIADB = "10.10";
+
+    private static final List<String> FILTERS = Stream.of(
+                    "Do_DB", "Ignore_DB", "Do_Table", "Ignore_Table", "Wild_Do_Table", "Wild_Ignore_Table")
+            .map("Replicate_"::concat)
+            .toList();
+
+    private static final String POSTGRES_STATUS =
+            """
+            select not pg_is_in_recovery() as writable, pg_has_role('pg_read_all_stats', 'usage') as may_read, r.status, r.sender_host, r.sender_port,
+                   case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
+                        else round(extract(epoch from now() - pg_last_xact_replay_timestamp())) end as lag,
+                   r.flushed_lsn || ' ' || r.last_msg_receipt_time as received, s.system_identifier as id,
+                   extract(epoch from pg_postmaster_start_time()) as run,
+                   (select count(*) from pg_stat_replication where state in ('streaming', 'catchup')) as replicas,
+                   case when pg_is_in_recovery() then coalesce(r.received_tli, c.timeline_id)::text
+                        else left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline,
+                   coalesce(case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+                        else pg_current_wal_flush_lsn() end, '0/0') - '0/0' as position
+            from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""";
+
+    /**
+     * Finds clients whose writes hang; needs the {@code PROCESS} privilege. On a full disk, the state is {@code Waiting for someone to free
+     * space}.
+     */
+    private static final String MYSQL_BLOCKED_WRITES =
+            """
+            select lower(state) as state, count(*) as clients, max(time) as seconds from information_schema.processlist
+            where command in ('Query', 'Execute') and time >= 3 and user <> 'system user'
+              and (state like '%commit%' or state like 'Waiting for semi-sync%' or state like '%free space%'
+                   or state in ('Waiting for backup lock', 'Waiting for global read lock'))
+            group by state""";
+
+    private StatusQueries() {}
+
+    /**
+     * Queries the status of a MySQL or MariaDB server.
+     *
+     * @param maxAge a master's replication status is queried at most ten times in this period
+     */
+    static CompletableFuture<ServerStatus> mysql(SqlConnection connection, Duration maxAge) {
+        return select(connection, MYSQL_STATUS).thenCompose(rows -> {
+            Map<String, String> role = rows.get(0);
+            Map<String, String> settings = settings(role);
+            boolean isMariaDb = role.getOrDefault("version", "").contains("MariaDB");
+            boolean isGroup =
+                    !settings.getOrDefault("group_replication_group_name", "").isEmpty();
+            String statement = isGroup ? MYSQL_GROUP : isMariaDb ? "show all slaves status" : "show replica status";
+            Long noSourceNanos = connection.noSourceNanos;
+            if (noSourceNanos != null
+                    && !isGroup
+                    && isWritable(role)
+                    && System.nanoTime() - noSourceNanos < maxAge.toNanos() / 10) {
+                return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), isMariaDb, false));
+            }
+            return select(connection, statement).handle((all, failure) -> {
+                if (failure != null) {
+                    throw explain(failure, isGroup, isMariaDb);
+                }
+                List<Map<String, String>> sources = all.stream()
+                        .filter(row -> !channel(row).equals(DatabaseProbe.TEST_CHANNEL))
+                        .toList();
+                connection.noSourceNanos = sources.isEmpty() ? System.nanoTime() : null;
+                return mysqlServer(role, settings, sources, isMariaDb, isGroup);
+            });
+        });
+    }
+
+    /** Names the missing privilege if the server has denied access to its replication status. */
+    private static CompletionException explain(Throwable failure, boolean isGroup, boolean isMariaDb) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        if (cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())) {
+            String privilege = isGroup
+                    ? "select on performance_schema.replication_group_members"
+                    : isMariaDb ? "slave monitor" : "replication client";
+            cause = new ServerError(error.code(), "the user needs the privilege " + privilege);
+        }
+        return new CompletionException(cause);
+    }
+
+    /** The name of a source's replication channel; empty for the default channel. */
+    private static String channel(Map<String, String> source) {
+        return source.getOrDefault("Connection_name", "") + source.getOrDefault("Channel_Name", "");
+    }
+
+    /** Runs a query and limits the size of the result, which is stored, compared and sent to the other nodes. */
+    private static CompletableFuture<List<Map<String, String>>> select(SqlConnection connection, String sql) {
+        return connection.query(sql).thenApply(rows -> {
+            if (rows.size() > MAX_SOURCES) {
+                throw new CompletionException(new ServerError("the server reports " + rows.size() + " sources"));
+            }
+            int gtids = 0;
+            for (Map<String, String> row : rows) {
+                row.replaceAll((column, text) -> GTIDS.contains(column) ? text : truncate(column, text));
+                gtids += GTIDS.stream()
+                        .mapToInt(column -> row.getOrDefault(column, "").length())
+                        .sum();
+            }
+            if (gtids > MAX_GTIDS) {
+                throw new CompletionException(
+                        new ServerError("its GTIDs have " + gtids + " characters, more than " + MAX_GTIDS));
+            }
+            return rows;
+        });
+    }
+
+    private static String truncate(String column, String text) {
+        int max = column.equals("settings") ? MAX_SETTINGS : MAX_TEXT;
+        String start = text.length() <= max ? text : text.substring(0, max);
+        // in JSON, each would become six characters
+        return start.chars().allMatch(each -> each >= ' ') ? start : start.replaceAll("\\p{Cntrl}", " ");
+    }
+
+    private static Map<String, String> settings(Map<String, String> role) {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("version", role.getOrDefault("version", ""));
+        settings.put("account", role.getOrDefault("account", ""));
+        for (String each : role.getOrDefault("settings", "").split(" ")) {
+            int end = each.indexOf('=');
+            if (end > 0) {
+                settings.put(each.substring(0, end), each.substring(end + 1));
+            }
+        }
+        return settings;
+    }
+
+    private static ServerStatus mysqlServer(
+            Map<String, String> role,
+            Map<String, String> settings,
+            List<Map<String, String>> rows,
+            boolean isMariaDb,
+            boolean isGroup) {
+        String uuid = role.getOrDefault("uuid", "");
+        List<Source> sources = isGroup
+                ? rows.stream()
+                        .filter(row -> !uuid.equals(row.get("member_id")) && !"OFFLINE".equals(row.get("member_state")))
+                        .map(StatusQueries::primary)
+                        .toList()
+                : rows.stream().map(row -> mysqlSource(row, isMariaDb)).toList();
+        String log = role.getOrDefault("log", "0");
+        String position = role.getOrDefault("position", "").replace("\n", "");
+        return new ServerStatus(
+                        isMariaDb ? role.getOrDefault("id", "") : uuid,
+                        role.getOrDefault("run", ""),
+                        Integer.parseInt(log.substring(log.lastIndexOf('.') + 1)),
+                        0,
+                        isMariaDb ? GtidSet.ofMariaDb(position) : GtidSet.parse(position),
+                        isMariaDb ? GtidSet.ofMariaDb(role.getOrDefault("history", "")) : GtidSet.NONE,
+                        received(rows),
+                        number(role, "replicas", -1),
+                        // a member that has lost the group's majority cannot commit
+                        isWritable(role) && !(isGroup && rows.isEmpty()),
+                        sources,
+                        isGroup
+                                ? List.of("belongs to Group Replication, which elects its own master")
+                                : replicationBlockers(settings, rows, isMariaDb),
+                        promotionBlockers(settings, rows),
+                        List.of(),
+                        null,
+                        settings)
+                .withFailoverWarnings();
+    }
+
+    private static List<String> replicationBlockers(
+            Map<String, String> settings, List<Map<String, String>> sources, boolean isMariaDb) {
+        Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
+        List<String> found = new ArrayList<>();
+        if (sources.size() > 1 || !channel(row).isEmpty()) {
+            found.add("uses multi-source replication or a named channel");
+        }
+        boolean hasGtids = isMariaDb
+                ? sources.isEmpty() || !"No".equals(row.get("Using_Gtid"))
+                : "ON".equals(settings.get("gtid_mode")) && (sources.isEmpty() || "1".equals(row.get("Auto_Position")));
+        String version = settings.getOrDefault("version", "");
+        if (isMariaDb && ServerStatus.isOlder(version, OLDEST_MARIADB)) {
+            found.add("runs MariaDB " + version + ", which cannot be demoted to a replica; upgrade to " + OLDEST_MARIADB
+                    + " or newer");
+        }
+        if (!hasGtids) {
+            found.add("replicates without GTIDs");
+        }
+        return found;
+    }
+
+    private static List<String> promotionBlockers(Map<String, String> settings, List<Map<String, String>> sources) {
+        Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
+        List<String> found = new ArrayList<>();
+        if (!ServerStatus.isOn(settings.get("log_bin"))
+                || !(ServerStatus.isOn(settings.get("log_slave_updates"))
+                        || ServerStatus.isOn(settings.get("log_replica_updates")))) {
+            found.add("does not write replicated transactions to a binary log (log_bin, log_slave_updates)");
+        }
+        if (FILTERS.stream().anyMatch(filter -> !row.getOrDefault(filter, "").isEmpty())) {
+            found.add("has replication filters");
+        }
+        if (!row.getOrDefault("SQL_Delay", "0").equals("0")) {
+            found.add("is a delayed replica (SQL_Delay)");
+        }
+        if (!row.getOrDefault("Last_SQL_Error", "").isEmpty()) {
+            found.add("has an applier error: " + row.get("Last_SQL_Error"));
+        }
+        return found;
+    }
+
+    /**
+     * The receiver's position in its source's binary log. Empty while it is reconnecting, but not if the operator has stopped it. Also
+     * empty with several sources, because progress could not be attributed to one of them.
+     */
+    static String received(List<Map<String, String>> rows) {
+        Map<String, String> row = rows.size() == 1 ? rows.get(0) : Map.of();
+        String connection = row.getOrDefault("Slave_IO_Running", row.getOrDefault("Replica_IO_Running", ""));
+        return connection.equals("Connecting")
+                ? ""
+                : row.getOrDefault("Master_Log_File", row.getOrDefault("Source_Log_File", ""))
+                        + row.getOrDefault("Read_Master_Log_Pos", row.getOrDefault("Read_Source_Log_Pos", ""));
+    }
+
+    /** MariaDB 12 has more values than on and off. */
+    private static boolean isWritable(Map<String, String> role) {
+        return List.of("0", "OFF").contains(role.get("read_only"));
+    }
+
+    /** A replica whose applier is stopped without an error, for example during a backup, still counts as receiving. */
+    static Source mysqlSource(Map<String, String> row, boolean isMariaDb) {
+        String source = isMariaDb ? "Master_" : "Source_";
+        String replica = isMariaDb ? "Slave_" : "Replica_";
+        String receives = row.getOrDefault(replica + "IO_Running", "No");
+        boolean isApplying = "Yes".equals(row.get(replica + "SQL_Running"));
+        String retrieved = row.getOrDefault(isMariaDb ? "Gtid_IO_Pos" : "Retrieved_Gtid_Set", "")
+                .replaceAll("\\s", "");
+        return new Source(
+                row.getOrDefault(source + (isMariaDb ? "Server_Id" : "UUID"), ""),
+                row.getOrDefault(source + "Host", ""),
+                number(row, source + "Port", 0),
+                receives.equals("Yes") && (isApplying || "0".equals(row.get("Last_SQL_Errno"))),
+                !receives.equals("No"),
+                isApplying,
+                lag(row.get("Seconds_Behind_" + (isMariaDb ? "Master" : "Source"))),
+                isMariaDb ? GtidSet.ofMariaDb(retrieved) : GtidSet.parse(retrieved),
+                receives.equals("Yes")
+                        ? row.getOrDefault("Last_SQL_Error", "")
+                        : row.getOrDefault("Last_IO_Error", ""));
+    }
+
+    /** Returns -1 for NULL, and for a value that is not an int. */
+    private static int lag(@Nullable String seconds) {
+        try {
+            return seconds == null ? -1 : Integer.parseInt(seconds);
+        } catch (NumberFormatException e) {
+            return -1;
+        }
+    }
+
+    /** The elected primary of a group, which all other members receive from. */
+    private static Source primary(Map<String, String> row) {
+        return Source.of(
+                row.getOrDefault("member_id", ""),
+                row.getOrDefault("member_host", ""),
+                number(row, "member_port", 0),
+                "ONLINE".equals(row.get("member_state")));
+    }
+
+    static CompletableFuture<ServerStatus> postgresql(SqlConnection connection) {
+        return select(connection, POSTGRES_STATUS).thenApply(rows -> postgresServer(rows.get(0)));
+    }
+
+    private static ServerStatus postgresServer(Map<String, String> row) {
+        if (!"t".equals(row.get("may_read"))) {
+            throw new CompletionException(new ServerError("the user needs the role pg_read_all_stats"));
+        }
+        boolean isWritable = "t".equals(row.get("writable"));
+        boolean isReceiving = "streaming".equals(row.get("status"));
+        Source source = new Source(
+                "",
+                row.getOrDefault("sender_host", ""),
+                number(row, "sender_port", 0),
+                isReceiving,
+                true,
+                true,
+                lag(row.get("lag")),
+                GtidSet.NONE,
+                "");
+        String id = row.getOrDefault("id", "");
+        return new ServerStatus(
+                id,
+                row.getOrDefault("run", ""),
+                0,
+                Integer.parseInt(row.getOrDefault("timeline", "0"), isWritable ? 16 : 10),
+                GtidSet.parse(id + ":1-" + row.getOrDefault("position", "0")),
+                GtidSet.NONE,
+                row.getOrDefault("received", ""),
+                number(row, "replicas", -1),
+                isWritable,
+                isWritable ? List.of() : List.of(source),
+                List.of(),
+                List.of(),
+                List.of(),
+                null,
+                Map.of());
+    }
+
+    /** The clients of a MySQL or MariaDB master whose writes hang; empty if there are none. */
+    static CompletableFuture<Optional<BlockedWrites>> blockedWrites(SqlConnection connection) {
+        return connection.query(MYSQL_BLOCKED_WRITES).thenApply(rows -> rows.stream()
+                .map(row -> new BlockedWrites(
+                        cause(row.getOrDefault("state", "")), number(row, "clients", 1), number(row, "seconds", 0)))
+                .reduce((one, other) -> new BlockedWrites(
+                        one.cause().compareTo(other.cause()) < 0 ? one.cause() : other.cause(),
+                        one.clients() + other.clients(),
+                        Math.max(one.seconds(), other.seconds()))));
+    }
+
+    private static Cause cause(String state) {
+        if (state.contains("space")) {
+            return Cause.FULL_DISK;
+        }
+        return state.contains("semi-sync") ? Cause.SEMI_SYNC_ACK : state.contains("lock") ? Cause.LOCK : Cause.COMMIT;
+    }
+
+    private static int number(Map<String, String> row, String column, int ifNull) {
+        String text = row.get(column);
+        return text == null ? ifNull : Integer.parseInt(text);
+    }
+}

@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -17,6 +18,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +35,7 @@ final class EventLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
-    private final Controller controller;
+    private final BiFunction<Event, Now, List<Effect>> controller;
     private final Consumer<Effect> environment;
     private final Supplier<Event.LeadershipChanged> leadership;
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
@@ -45,10 +47,14 @@ final class EventLoop implements AutoCloseable {
     private @Nullable Future<?> timer;
 
     /**
+     * @param controller {@link Controller#step}
      * @param environment performs all effects but {@link Effect.WakeAt} and {@link Effect.Reply}; must not block
      * @param leadership this node's current role
      */
-    EventLoop(Controller controller, Consumer<Effect> environment, Supplier<Event.LeadershipChanged> leadership) {
+    EventLoop(
+            BiFunction<Event, Now, List<Effect>> controller,
+            Consumer<Effect> environment,
+            Supplier<Event.LeadershipChanged> leadership) {
         this.controller = controller;
         this.environment = environment;
         this.leadership = leadership;
@@ -91,7 +97,7 @@ final class EventLoop implements AutoCloseable {
                 .join();
     }
 
-    /** The log announces no change of its voters, so that the leadership is polled. */
+    /** The log announces no change of its voters, so the leadership is polled. */
     private void stepWithLeadership(Event event) {
         Event.LeadershipChanged current = leadership.get();
         if (!current.equals(lastLeadership)) {
@@ -105,7 +111,7 @@ final class EventLoop implements AutoCloseable {
     private Optional<Object> step(Event event) {
         Object reply = null;
         try {
-            for (Effect effect : controller.step(event, new Now(moment(), Instant.now()))) {
+            for (Effect effect : controller.apply(event, new Now(moment(), Instant.now()))) {
                 if (effect instanceof Effect.Reply answer) {
                     reply = answer.value();
                 } else if (effect instanceof Effect.WakeAt wake) {

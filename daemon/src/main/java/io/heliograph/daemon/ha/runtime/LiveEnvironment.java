@@ -108,7 +108,7 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.blankAfter(),
                         settings.preFailoverHook() != null,
                         this::isSameHost));
-        this.loop = new EventLoop(controller, this::perform, this::leadership);
+        this.loop = new EventLoop(controller::step, this::perform, this::leadership);
         this.reportQuery = new GroupQuery<>(
                 log,
                 "observations",

@@ -149,6 +149,15 @@ public record ServerStatus(
     }
 
     public ServerStatus with(boolean writable, List<Source> from) {
+        return copy(writable, from, failoverWarnings, blockedWrites);
+    }
+
+    public ServerStatus with(@Nullable BlockedWrites clients) {
+        return copy(isWritable, sources, failoverWarnings, clients);
+    }
+
+    private ServerStatus copy(
+            boolean writable, List<Source> from, List<String> warnings, @Nullable BlockedWrites clients) {
         return new ServerStatus(
                 id,
                 run,
@@ -162,32 +171,9 @@ public record ServerStatus(
                 from,
                 replicationBlockers,
                 promotionBlockers,
-                failoverWarnings,
-                blockedWrites,
-                settings);
-    }
-
-    private ServerStatus with(List<String> found, @Nullable BlockedWrites clients) {
-        return new ServerStatus(
-                id,
-                run,
-                starts,
-                timeline,
-                position,
-                history,
-                received,
-                replicas,
-                isWritable,
-                sources,
-                replicationBlockers,
-                promotionBlockers,
-                found,
+                warnings,
                 clients,
                 settings);
-    }
-
-    public ServerStatus with(@Nullable BlockedWrites clients) {
-        return with(failoverWarnings, clients);
     }
 
     /** The transactions that the server has committed. */
@@ -351,7 +337,7 @@ public record ServerStatus(
                         + " is off");
             }
         }
-        return with(found, blockedWrites);
+        return copy(isWritable, sources, found, blockedWrites);
     }
 
     /** The name of the variable that keeps commits waiting while no replica is connected. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /** The step in progress, as the parts of the controller see it: its time, the state of the node, and the way to cause effects. */
@@ -21,10 +22,11 @@ final class Context {
 
     private static final Duration FAILURE_LOG_INTERVAL = Duration.ofMinutes(1);
 
+    /** A call that has not completed, and the cluster for which it was started. */
+    private record Pending(String alias, Consumer<Sample<?>> continuation) {}
+
     private final Supplier<ReplicatedState> state;
-    private final Map<Long, Consumer<Sample<?>>> continuations = new HashMap<>();
-    /** The cluster for which each running call was started. */
-    private final Map<Long, String> owners = new HashMap<>();
+    private final Map<Long, Pending> calls = new HashMap<>();
     /** When each recent exception was logged, by cluster and place. */
     private final Map<String, Moment> failures = new HashMap<>();
     /** The cluster that is being handled; empty for none. */
@@ -60,6 +62,11 @@ final class Context {
         return moment().nanos() - start.nanos() < duration.toNanos();
     }
 
+    /** Null stands for "at once". */
+    boolean hasCome(@Nullable Moment moment) {
+        return moment == null || !moment.isAfter(moment());
+    }
+
     ReplicatedState state() {
         return state.get();
     }
@@ -93,8 +100,7 @@ final class Context {
     /** Starts a call. The continuation runs in the step that completes it. */
     @SuppressWarnings("unchecked") // the environment completes a Call<R> with an R
     <R> void call(Call<R> call, Consumer<Sample<R>> continuation) {
-        continuations.put(++lastId, result -> continuation.accept((Sample<R>) result));
-        owners.put(lastId, alias);
+        calls.put(++lastId, new Pending(alias, result -> continuation.accept((Sample<R>) result)));
         emit(new Effect.Start(lastId, call));
     }
 
@@ -121,11 +127,10 @@ final class Context {
 
     /** The cluster that owns a call; empty for a probe or a monitoring round. */
     String clusterOf(Event.Completed completed) {
-        return owners.getOrDefault(completed.id(), "");
+        return Objects.requireNonNull(calls.get(completed.id())).alias();
     }
 
     void complete(Event.Completed completed) {
-        owners.remove(completed.id());
-        Objects.requireNonNull(continuations.remove(completed.id())).accept(completed.result());
+        Objects.requireNonNull(calls.remove(completed.id())).continuation().accept(completed.result());
     }
 }

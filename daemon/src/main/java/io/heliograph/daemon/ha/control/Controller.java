@@ -47,9 +47,10 @@ public final class Controller {
     /** How long a promotion that a hook reports stays valid. */
     public static final Duration HOOK_VALIDITY = Duration.ofSeconds(4);
 
-    /** The state is searched for changes at most once in a millisecond for each this many clusters. */
+    /** Two scans of the state are at least one millisecond apart for every this many clusters. */
     private static final int CLUSTERS_PER_MILLI = 50;
 
+    /** See {@link #refreshSoon}. */
     private static final int MANY_CLUSTERS = 50;
     /** Between two attempts of a leader without a login to transfer its leadership. */
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
@@ -135,7 +136,7 @@ public final class Controller {
         if (event instanceof Event.LeadershipChanged change) {
             onLeadershipChanged(change);
         }
-        if (hasStateChanged && hasCome(scanAt)) {
+        if (hasStateChanged && context.hasCome(scanAt)) {
             scanState();
         }
         if (event instanceof Event.Tick) {
@@ -143,26 +144,22 @@ public final class Controller {
         } else if (event instanceof Event.ConnectionLost lost) {
             probes.onConnectionLost(lost.server());
         } else if (event instanceof Event.Request request) {
-            context.runFor("", () -> context.emit(new Effect.Reply(request.id(), answer(request.query()))));
+            context.emit(new Effect.Reply(request.id(), answer(request.query())));
         } else if (event instanceof Event.Completed completed) {
             onCompleted(completed);
         }
     }
 
-    private boolean hasCome(@Nullable Moment moment) {
-        return moment == null || !moment.isAfter(context.moment());
-    }
-
     private void runTimers() {
-        if (!clusters.isEmpty() && hasCome(tickAt)) {
+        if (!clusters.isEmpty() && context.hasCome(tickAt)) {
             tickAt = context.moment().plus(ProbeScheduler.TICK);
             context.runFor("", this::tick);
         }
         for (String alias : List.copyOf(deadlines.keySet())) {
-            if (hasCome(deadlines.get(alias))) {
+            if (context.hasCome(deadlines.get(alias))) {
                 control(alias, ClusterController::advance);
                 // a deadline that stays in the past must not make the loop spin
-                deadlines.computeIfPresent(alias, (unused, at) -> hasCome(at) ? tickAt : at);
+                deadlines.computeIfPresent(alias, (unused, at) -> context.hasCome(at) ? tickAt : at);
             }
         }
         Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
@@ -186,11 +183,11 @@ public final class Controller {
         for (Entry entry : clusters.values()) {
             if (entry.expiryMillis <= millis) {
                 update(entry, entry.cluster);
-            } else if (hasCome(entry.refreshAt)) {
+            } else if (context.hasCome(entry.refreshAt)) {
                 show(entry);
             }
         }
-        if (context.isLeader() && !settings.kinds().contains(Monitoring.Kind.MYSQL) && hasCome(transferAt)) {
+        if (context.isLeader() && !settings.kinds().contains(Monitoring.Kind.MYSQL) && context.hasCome(transferAt)) {
             context.state().clusters().toReconcile().stream().findFirst().ifPresent(cluster -> {
                 transferAt = context.moment().plus(TRANSFER_INTERVAL);
                 context.log(

@@ -108,15 +108,15 @@ final class Monitor {
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the blanking of the keys. */
         private @Nullable Moment lostAt;
-        /** Servers that failover tools name as the new master. */
-        private Set<HostPort> named = Set.of();
+        /** Servers that hooks have reported as promoted. */
+        private Set<HostPort> reported = Set.of();
 
         private boolean hadQuorum = true;
-        /** Whether each server has been probed once. */
-        private boolean isComplete;
-        /** Whether the log says what the servers had when the master died. */
+        /** Whether each server has been probed at least once. */
+        private boolean hasProbedAll;
+        /** Whether the Raft log has the members' GTID sets from when the master died. */
         private boolean isRemembered;
-        /** Whether a node does not see it as published. */
+        /** Whether a node sees a fault or an unpublished change, or no majority of the nodes has a login. */
         private boolean isDifferent;
 
         private boolean isCommitting;
@@ -147,7 +147,7 @@ final class Monitor {
                     || !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
         }
 
-        /** Of more clusters than one round compares, the earliest come first: those that applications wait for. */
+        /** Orders the due clusters if one round cannot compare all: those with a proposal go first, those just published last. */
         Moment turn() {
             if (hasProposal()) {
                 return comparedAt.plus(STABLE_INTERVAL.negated());
@@ -239,13 +239,13 @@ final class Monitor {
         if (isRoundRunning || clusters.isEmpty()) {
             return null;
         }
-        if (roundAt != null && roundAt.isAfter(context.moment())) {
+        if (!context.hasCome(roundAt)) {
             return roundAt;
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
         clusters.values().stream()
                 .filter(Progress::isDue)
-                .sorted(Comparator.comparing((Progress each) -> each.named.isEmpty())
+                .sorted(Comparator.comparing((Progress each) -> each.reported.isEmpty())
                         .thenComparing(Progress::turn))
                 .limit(MAX_COMPARED)
                 .forEach(progress -> {
@@ -289,13 +289,13 @@ final class Monitor {
         Map<Monitoring.Kind, Integer> logins = new EnumMap<>(Monitoring.Kind.class);
         Set<String> different = new HashSet<>();
         Set<String> changed = new HashSet<>();
-        Map<String, Set<HostPort>> named = new HashMap<>();
+        Map<String, Set<HostPort>> reported = new HashMap<>();
         for (Report report : reports) {
             report.kinds().forEach(kind -> logins.merge(kind, 1, Integer::sum));
             different.addAll(report.differences());
             changed.addAll(report.changed());
             report.named().forEach((alias, server) -> {
-                named.computeIfAbsent(alias, unused -> new HashSet<>()).add(server);
+                reported.computeIfAbsent(alias, unused -> new HashSet<>()).add(server);
                 probes.reportPromotion(alias, server, false);
             });
         }
@@ -307,8 +307,8 @@ final class Monitor {
                 progress.comparedAt = context.moment().plus(WARNING_INTERVAL.negated()); // a condition may have ended
             }
             progress.isDifferent = isDifferent;
-            progress.named = named.getOrDefault(alias, Set.of());
-            if (changed.contains(alias) || !progress.named.isEmpty()) {
+            progress.reported = reported.getOrDefault(alias, Set.of());
+            if (changed.contains(alias) || !progress.reported.isEmpty()) {
                 progress.changedAt = context.moment();
             }
         });
@@ -353,9 +353,9 @@ final class Monitor {
             Progress progress, List<Map<HostPort, ProbeResult>> reports, long revisionMillis) {
         List<HostPort> servers = progress.cluster.monitoring().orElseThrow().servers();
         HostPort master = progress.cluster.master().address();
-        progress.isComplete |=
+        progress.hasProbedAll |=
                 servers.stream().allMatch(server -> reports.stream().anyMatch(report -> report.containsKey(server)));
-        return progress.isComplete
+        return progress.hasProbedAll
                 && (!servers.contains(master)
                         || reports.stream()
                                 .flatMap(report -> Stream.ofNullable(report.get(master)))
@@ -383,8 +383,8 @@ final class Monitor {
     }
 
     /**
-     * @param before what the log says of the servers
-     * @param known what it should say now
+     * @param before the members in the Raft log
+     * @param known the members now
      */
     private Verdict diagnose(
             Progress progress,
@@ -399,7 +399,7 @@ final class Monitor {
         if (returned.isPresent()) {
             return new Verdict(returned.get(), Condition.NONE);
         }
-        Verdict verdict = PromotionDetector.decide(master, known, progress.named, view);
+        Verdict verdict = PromotionDetector.decide(master, known, progress.reported, view);
         if (context.state().isBlank(cluster)
                 && verdict.newMaster().isEmpty()
                 && isMasterBack(progress, verdict.condition(), before, view)) {
@@ -475,7 +475,7 @@ final class Monitor {
                         ? known.containsKey(server) && !view.rootOf(server).equals(master)
                         : view.get(server).history().changedMillis()
                                 <= context.moment().since(lostAt).toMillis());
-        return (!isReplaced || progress.named.contains(master))
+        return (!isReplaced || progress.reported.contains(master))
                 && switch (condition) {
                     case NONE, NO_REPLICA, REPLICA_PROBE_FAILED, WRITABLE_REPLICA, SPLIT_BRAIN -> true;
                     case UNREACHABLE_MASTER, MASTER_PROBE_FAILED -> view.hasRunningReplica(master);
@@ -528,15 +528,9 @@ final class Monitor {
         String reason = PromotionDetector.replaced(context.state(), alias).contains(master)
                 ? "the address leads to the master again"
                 : "observed by the nodes";
+        long millis = context.now().millis();
         Command.SetMaster set = new Command.SetMaster(
-                alias,
-                cluster.prefix(),
-                new Master(master, "", ""),
-                null,
-                false,
-                reason,
-                context.now().millis(),
-                0);
+                alias, cluster.prefix(), new Master(master, "", ""), null, false, reason, millis, 0);
         commit(
                 progress,
                 new Command.SetDetectedMaster(set, cluster.revision().value()),
@@ -548,14 +542,10 @@ final class Monitor {
     }
 
     private void blank(Progress progress) {
-        RegisteredCluster cluster = progress.cluster;
-        commit(
-                progress,
-                new Command.BlankMaster(
-                        cluster.alias(),
-                        cluster.revision().value(),
-                        context.now().millis()),
-                () -> context.log(Level.WARN, "Keys of " + cluster.alias() + " blanked: its master is dead"));
+        String alias = progress.cluster.alias();
+        Command blank = new Command.BlankMaster(
+                alias, progress.cluster.revision().value(), context.now().millis());
+        commit(progress, blank, () -> context.log(Level.WARN, "Keys of " + alias + " blanked: its master is dead"));
     }
 
     /**

@@ -112,9 +112,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     private record Difference(boolean isDifferent, boolean isUrgent, Moment comparedAt) {}
 
     /**
-     * @param delay time since the last probe, divided by the wanted interval; the highest value is probed first
+     * @param priority time since the last probe, divided by the wanted interval; the highest value is probed first
      */
-    private record DueProbe(Cluster cluster, Target target, Duration maxConnectionAge, double delay) {}
+    private record DueProbe(Cluster cluster, Target target, Duration maxConnectionAge, double priority) {}
 
     /**
      * A promotion that a failover tool has reported.
@@ -140,7 +140,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
         private @Nullable Hook hook;
         private @Nullable Difference difference;
-        /** Whether it must not wait for its turn. */
+        /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
 
         Cluster(RegisteredCluster registered) {
@@ -152,7 +152,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             return expeditedAt.isAfter(publishedAt);
         }
 
-        /** Otherwise, decisions need fresh probes of all servers. */
+        /** Whether no decision is near, so that the servers can wait for their turn. */
         boolean isStable() {
             return !context.isWithin(STABLE_AFTER, expeditedAt) && difference != null && !difference.isUrgent();
         }
@@ -177,10 +177,10 @@ final class ProbeScheduler implements ClusterController.Probes {
     private int turns = TURNS;
 
     private long averageLatencyNanos = MASTER_INTERVAL.toNanos();
-    /** Servers of clusters that have changed lately, in this tick and in the last one. */
-    private int urgent;
-
-    private int urgentBefore;
+    /** Number of servers with a shortened probe interval, counted during this tick. */
+    private int urgentServers;
+    /** The same count from the last tick; a measure of this node's load. */
+    private int lastUrgentServers;
 
     ProbeScheduler(Context context, Controller.Settings settings, Listener listener) {
         this.context = context;
@@ -242,8 +242,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         if (free <= 0) {
             return;
         }
-        urgentBefore = urgent;
-        urgent = 0;
+        lastUrgentServers = urgentServers;
+        urgentServers = 0;
         ticks++;
         long stable = Math.min(clusters.size() * INTERVAL_PER_CLUSTER.toMillis(), MAX_MASTER_INTERVAL.toMillis());
         turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
@@ -255,7 +255,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             }
         });
         if (due.size() > free) {
-            due.sort(Comparator.comparingDouble(probe -> -probe.delay()));
+            due.sort(Comparator.comparingDouble(probe -> -probe.priority()));
             due.subList(free, due.size()).forEach(probe -> probe.cluster().isOverdue = true);
         }
         due.stream().limit(free).forEach(this::start);
@@ -277,38 +277,38 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private void addIfDue(Cluster cluster, Target target, List<DueProbe> due) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
-        // replicas of thousands of masters less often, too
+        // with thousands of clusters, the replicas' interval grows like the masters'
         long normal = isMaster
                 ? MASTER_INTERVAL.toNanos()
                 : cluster.isStable()
                         ? Math.min(MAX_REPLICA_INTERVAL.toNanos(), replicaIntervalNanos * turns / TURNS)
                         : replicaIntervalNanos;
         long urgency = context.moment().since(cluster.expeditedAt).toNanos() / URGENCY;
-        long pause = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
+        long interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
                 ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
                 : normal;
-        boolean isUrgent = pause < normal;
-        urgent += isUrgent ? 1 : 0;
+        boolean isUrgent = interval < normal;
+        urgentServers += isUrgent ? 1 : 0;
         if (isUrgent && cluster.validHook() == null && (!cluster.isUnpublished() || target.isUnreachable())) {
             // thousands of clusters can wait for their new masters, and these probes cannot reveal one
             long longest = target.isUnreachable() ? MAX_MASTER_INTERVAL.toNanos() : normal;
-            pause = Math.max(pause, Math.min(longest, urgentBefore * PROBE_COST.toNanos()));
+            interval = Math.max(interval, Math.min(longest, lastUrgentServers * PROBE_COST.toNanos()));
         }
         Moment before = target.probedAt;
-        long since = before == null ? pause : context.moment().since(before).toNanos();
-        if (since < pause || inFlight.containsKey(target)) {
+        long since = before == null ? interval : context.moment().since(before).toNanos();
+        if (since < interval || inFlight.containsKey(target)) {
             cluster.isOverdue |= before == null;
             return;
         }
         long wanted = cluster.isUnpublished() ? Math.min(normal, urgency + 1) : normal;
-        // new ones in any order: those of one data centre may all hang
-        double delay = before == null
+        // new servers go first, shuffled: those of one data centre may all hang
+        double priority = before == null
                 ? Double.MAX_VALUE / (1 + Math.floorMod(target.address.hashCode(), MAX_IN_FLIGHT))
                 : (double) since / wanted;
         // thousands of logins would only delay the probes
-        long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), urgentBefore * LOGIN_COST.toNanos());
+        long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), lastUrgentServers * LOGIN_COST.toNanos());
         long stable = isMaster ? CONNECTION_AGE.toNanos() : CONNECTION_AGE.toNanos() * turns / TURNS;
-        due.add(new DueProbe(cluster, target, Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable), delay));
+        due.add(new DueProbe(cluster, target, Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable), priority));
     }
 
     private void start(DueProbe probe) {
@@ -344,7 +344,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             }
             String alias = cluster.registered.alias();
             context.runFor(alias, () -> {
-                cluster.histories.add(target.address, probeResult(cluster, target, result), cluster.known, at.nanos());
+                cluster.histories.add(target.address, probeResult(cluster, target, result), cluster.known, at);
                 listener.onProbe(alias, target.address, sample);
             });
         }
@@ -381,8 +381,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
         for (Target target : cluster.servers) {
             if (target.last != null) {
-                ServerHistory history =
-                        cluster.histories.of(target.address, context.moment().nanos());
+                ServerHistory history = cluster.histories.of(target.address, context.moment());
                 report.put(
                         target.address,
                         probeResult(cluster, target, target.last).with(history));
@@ -489,7 +488,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private boolean isDifferent(String alias, Cluster cluster) {
         if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.expeditedAt)) {
-            return true; // better compared once too often
+            return true; // a needless round does no harm
         }
         Duration interval =
                 Duration.ofNanos(Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS));

@@ -5,6 +5,7 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,57 +48,55 @@ public record ClusterView(
         if (2 * reports.size() <= voters) {
             return Optional.empty();
         }
-        Map<HostPort, List<ProbeResult>> all = new HashMap<>();
-        Map<HostPort, HostPort> aliases = new HashMap<>();
-        reports.forEach(report -> report.forEach((server, each) -> {
-            if (each.ageMillis() <= freshMillis && each.state() != State.NOT_PROBED) {
-                all.computeIfAbsent(server, unused -> new ArrayList<>()).add(each);
-            }
-        }));
-        Set<HostPort> reported =
-                reports.stream().flatMap(report -> report.keySet().stream()).collect(Collectors.toSet());
-        for (HostPort server : reported) {
-            reports.stream()
+        Set<HostPort> addresses = new HashSet<>(monitored);
+        reports.forEach(report -> addresses.addAll(report.keySet()));
+        ClusterView view = new ClusterView(new HashMap<>(), new HashSet<>(), new HashMap<>());
+        for (HostPort server : addresses) {
+            List<ProbeResult> all = reports.stream()
                     .flatMap(report -> Stream.ofNullable(report.get(server)))
-                    .filter(each -> each.isAlias() && each.ageMillis() <= freshMillis)
-                    .collect(Collectors.groupingBy(ProbeResult::source, Collectors.counting()))
-                    .forEach((same, nodes) -> {
-                        if (2 * nodes > voters) {
-                            aliases.put(server, same);
-                        }
-                    });
-        }
-        all.keySet().removeAll(aliases.keySet());
-        Map<HostPort, ProbeResult> merged = new HashMap<>();
-        monitored.stream()
-                .filter(server -> !aliases.containsKey(server))
-                .forEach(server -> merged.put(server, ProbeResult.without(State.NOT_PROBED, "")));
-        Set<HostPort> reachedByMajority = new HashSet<>();
-        all.forEach((server, each) -> {
-            List<ProbeResult> reachable =
-                    each.stream().filter(ProbeResult::isReachable).toList();
-            if (2 * reachable.size() > voters) {
-                reachedByMajority.add(server);
-            }
-            merged.put(server, reachable.isEmpty() ? mergeFailures(each, voters) : newest(reachable));
-        });
-        merged.replaceAll((server, each) -> {
-            List<ServerHistory> histories = reports.stream()
-                    .filter(report -> report.containsKey(server))
-                    .map(report -> report.get(server).history())
                     .toList();
-            return each.with(ServerHistory.merge(histories, each.isReachable() ? each.history() : null));
-        });
-        return Optional.of(new ClusterView(merged, reachedByMajority, aliases));
+            List<ProbeResult> fresh =
+                    all.stream().filter(each -> each.ageMillis() <= freshMillis).toList();
+            List<ProbeResult> probed = fresh.stream()
+                    .filter(each -> each.state() != State.NOT_PROBED)
+                    .toList();
+            HostPort canonical = canonicalAddress(fresh, voters);
+            if (canonical != null) {
+                view.aliases.put(server, canonical);
+            } else if (monitored.contains(server) || !probed.isEmpty()) {
+                ProbeResult merged = probed.stream()
+                        .filter(ProbeResult::isReachable)
+                        .min(Comparator.comparingLong(ProbeResult::ageMillis))
+                        .orElseGet(() -> mergeFailures(probed, voters));
+                List<ServerHistory> histories =
+                        all.stream().map(ProbeResult::history).toList();
+                view.servers.put(
+                        server,
+                        merged.with(ServerHistory.merge(histories, merged.isReachable() ? merged.history() : null)));
+                if (2 * probed.stream().filter(ProbeResult::isReachable).count() > voters) {
+                    view.reachedByMajority.add(server);
+                }
+            }
+        }
+        return Optional.of(view);
     }
 
-    private static ProbeResult newest(List<ProbeResult> probes) {
-        return probes.stream()
-                .min(Comparator.comparingLong(ProbeResult::ageMillis))
-                .orElseThrow();
+    /** The server of which a majority sees this address as an alias; null for none. */
+    private static @Nullable HostPort canonicalAddress(List<ProbeResult> probes, int voters) {
+        List<HostPort> votes = probes.stream()
+                .filter(ProbeResult::isAlias)
+                .map(ProbeResult::source)
+                .toList();
+        return votes.stream()
+                .filter(each -> 2 * Collections.frequency(votes, each) > voters)
+                .findFirst()
+                .orElse(null);
     }
 
     private static ProbeResult mergeFailures(List<ProbeResult> probes, int voters) {
+        if (probes.isEmpty()) {
+            return ProbeResult.NOT_PROBED;
+        }
         Optional<ProbeResult> response =
                 probes.stream().filter(each -> each.state() == State.FAILED).findFirst();
         State state =
@@ -115,8 +113,7 @@ public record ClusterView(
     }
 
     public ProbeResult get(@Nullable HostPort server) {
-        ProbeResult at = server == null ? null : servers.get(server);
-        return at == null ? ProbeResult.without(State.NOT_PROBED, "") : at;
+        return server == null ? ProbeResult.NOT_PROBED : servers.getOrDefault(server, ProbeResult.NOT_PROBED);
     }
 
     /** The top of the running replication chain above a server; in circular replication, the writable member of the ring. */

@@ -49,6 +49,8 @@ public record ProbeResult(
     /** Source of a PostgreSQL standby whose WAL receiver is disconnected, and so reports no source. */
     public static final HostPort UNKNOWN = new HostPort("unknown", 1);
 
+    public static final ProbeResult NOT_PROBED = without(State.NOT_PROBED, "");
+
     private static final int MAX_NOTE = 200;
 
     /** Nodes do not send {@link #errant} to each other. */
@@ -56,24 +58,20 @@ public record ProbeResult(
         errant = Objects.requireNonNullElse(errant, GtidSet.NONE);
     }
 
-    /** A successful probe, with an age of 0 and no server status. */
-    public static ProbeResult reachable(boolean writable, @Nullable HostPort source, boolean receiving) {
+    private static ProbeResult of(
+            State state, boolean writable, @Nullable HostPort source, boolean receiving, String note) {
         return new ProbeResult(
-                State.REACHABLE,
-                writable,
-                source,
-                receiving,
-                0,
-                0,
-                "",
-                ServerStatus.UNKNOWN,
-                ServerHistory.NONE,
-                GtidSet.NONE);
+                state, writable, source, receiving, 0, 0, note, ServerStatus.UNKNOWN, ServerHistory.NONE, GtidSet.NONE);
     }
 
+    /** A successful probe, with an age of 0 and no server status. */
+    public static ProbeResult reachable(boolean writable, @Nullable HostPort source, boolean receiving) {
+        return of(State.REACHABLE, writable, source, receiving, "");
+    }
+
+    /** A result without a server status. */
     public static ProbeResult without(State state, String note) {
-        return new ProbeResult(
-                state, false, null, false, 0, 0, note, ServerStatus.UNKNOWN, ServerHistory.NONE, GtidSet.NONE);
+        return of(state, false, null, false, note);
     }
 
     /** The result of a probe that did not succeed. */
@@ -90,17 +88,7 @@ public record ProbeResult(
 
     /** The result for a second address of a server. Its {@link #source} is the canonical address. */
     public static ProbeResult alias(HostPort same, boolean writable) {
-        return new ProbeResult(
-                State.NOT_PROBED,
-                writable,
-                same,
-                false,
-                0,
-                0,
-                "is the same server as " + same,
-                ServerStatus.UNKNOWN,
-                ServerHistory.NONE,
-                GtidSet.NONE);
+        return of(State.NOT_PROBED, writable, same, false, "is the same server as " + same);
     }
 
     /** Whether this is a result of {@link #alias}. */

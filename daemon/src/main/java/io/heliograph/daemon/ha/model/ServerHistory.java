@@ -65,21 +65,6 @@ public record ServerHistory(
         return age >= NEVER ? NEVER : age + millis;
     }
 
-    private ServerHistory with(long alive, long sent) {
-        return new ServerHistory(
-                written,
-                received,
-                alive,
-                sent,
-                receivedMillis,
-                repointedMillis,
-                previousSource,
-                changedMillis,
-                isWritable,
-                source,
-                isReplaced);
-    }
-
     /**
      * Merges the histories that several nodes have of one server.
      *
@@ -90,189 +75,168 @@ public record ServerHistory(
                 .filter(history -> newest == null
                         || (history.isWritable == newest.isWritable && Objects.equals(history.source, newest.source)))
                 .toList();
+        ServerHistory alive = latest(histories, ServerHistory::aliveMillis);
+        ServerHistory replicating = latest(histories, ServerHistory::receivedMillis);
+        // some nodes see a change late, and a restarted node misses it
+        ServerHistory repointed = earliest(current, ServerHistory::repointedMillis);
         return new ServerHistory(
-                last(histories, ServerHistory::aliveMillis).written,
-                last(histories, ServerHistory::receivedMillis).received,
-                min(histories, ServerHistory::aliveMillis),
-                min(histories, ServerHistory::sentMillis),
-                min(histories, ServerHistory::receivedMillis),
-                // take the earliest sighting: some nodes see a change late, and a restarted node misses it
-                max(current, ServerHistory::repointedMillis),
-                current.stream()
-                        .filter(history -> history.repointedMillis < NEVER)
-                        .max(Comparator.comparingLong(ServerHistory::repointedMillis))
-                        .map(ServerHistory::previousSource)
-                        .orElse(null),
-                max(current, ServerHistory::changedMillis),
+                alive.written,
+                replicating.received,
+                alive.aliveMillis,
+                latest(histories, ServerHistory::sentMillis).sentMillis,
+                replicating.receivedMillis,
+                repointed.repointedMillis,
+                repointed.previousSource,
+                earliest(current, ServerHistory::changedMillis).changedMillis,
                 newest != null && newest.isWritable,
                 newest == null ? null : newest.source,
                 histories.stream().anyMatch(ServerHistory::isReplaced));
     }
 
-    private static long max(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
+    private static ServerHistory earliest(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
         return histories.stream()
-                .mapToLong(age)
-                .filter(each -> each < NEVER)
-                .max()
-                .orElse(NEVER);
+                .filter(history -> age.applyAsLong(history) < NEVER)
+                .max(Comparator.comparingLong(age))
+                .orElse(NONE);
     }
 
-    private static ServerHistory last(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
+    private static ServerHistory latest(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
         return histories.stream().min(Comparator.comparingLong(age)).orElse(NONE);
     }
 
-    private static long min(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
-        return histories.stream().mapToLong(age).min().orElse(NEVER);
-    }
-
-    /**
-     * Builds the histories of a cluster's servers from one node's probes.
-     */
+    /** Builds the histories of a cluster's servers from one node's probes. */
     public static final class Tracker {
 
-        private static final long NANOS_PER_MILLI = 1_000_000;
+        /** The components of one address's history, with a moment for each age; null for never. */
+        private static final class Entry {
+            private ServerStatus written = ServerStatus.UNKNOWN;
+            private ServerStatus received = ServerStatus.UNKNOWN;
+            private @Nullable Moment aliveAt;
+            private @Nullable Moment sentAt;
+            private @Nullable Moment receivedAt;
+            private @Nullable Moment repointedAt;
+            private @Nullable HostPort previousSource;
+            private @Nullable Moment changedAt;
+            private boolean isWritable;
+            private @Nullable HostPort source;
+            private boolean isReplaced;
+            /** The status from the last successful probe. */
+            private @Nullable ServerStatus last;
 
-        /**
-         * The state of one address.
-         *
-         * @param nanos the time that the ages in {@code history} are relative to
-         * @param last the status from the last successful probe; null if there was none
-         * @param unreachableSinceNanos since when it has been unreachable; null if it is not
-         */
-        private record Entry(
-                ServerHistory history, long nanos, @Nullable ServerStatus last, @Nullable Long unreachableSinceNanos) {
-
-            Entry at(long now) {
-                long millis = (now - nanos) / NANOS_PER_MILLI;
-                return new Entry(
-                        history.olderBy(millis), nanos + millis * NANOS_PER_MILLI, last, unreachableSinceNanos);
-            }
+            private @Nullable Moment unreachableSince;
         }
 
         private final Map<HostPort, Entry> servers = new HashMap<>();
 
         /**
-         * Records a probe that started at {@code nanos}.
+         * Records a probe.
          *
          * @param known the members of the cluster, as recorded in the Raft log
          */
-        public void add(HostPort address, ProbeResult now, Map<HostPort, ServerStatus> known, long nanos) {
-            Entry before = servers.getOrDefault(address, new Entry(NONE, nanos, null, null))
-                    .at(nanos);
-            if (now.writable() && !now.isReachable() && now.source() != null) {
+        public void add(HostPort address, ProbeResult probe, Map<HostPort, ServerStatus> known, Moment at) {
+            Entry entry = servers.computeIfAbsent(address, unused -> new Entry());
+            if (probe.isAlias() && probe.writable()) {
                 // a probe through an alias shows that the server is alive
-                Entry same = servers.getOrDefault(now.source(), new Entry(NONE, nanos, null, null))
-                        .at(nanos);
-                servers.put(
-                        now.source(),
-                        new Entry(same.history().with(0, same.history().sentMillis), same.nanos(), same.last(), null));
+                Entry same = servers.computeIfAbsent(probe.source(), unused -> new Entry());
+                same.aliveAt = at;
+                same.unreachableSince = null;
             }
-            if (!now.isReachable()) {
-                boolean isUnreachable = now.state() == ProbeResult.State.UNREACHABLE;
-                Long since =
-                        before.unreachableSinceNanos() == null ? Long.valueOf(nanos) : before.unreachableSinceNanos();
-                servers.put(
-                        address,
-                        new Entry(before.history(), before.nanos(), before.last(), isUnreachable ? since : null));
+            boolean isUnreachable = probe.state() == ProbeResult.State.UNREACHABLE;
+            entry.unreachableSince = isUnreachable ? Objects.requireNonNullElse(entry.unreachableSince, at) : null;
+            if (!probe.isReachable()) {
                 return;
             }
-            ServerHistory then = before.history();
-            ServerStatus last = before.last();
             // a PostgreSQL standby that is disconnected does not report its source
-            boolean isSourceUnknown = ProbeResult.UNKNOWN.equals(now.source());
-            HostPort source = isSourceUnknown ? then.source : now.source();
-            recordSourceActivity(source, now, before, nanos);
-            ServerStatus server = now.server().withoutRole();
-            // a virtual address can lead to another server of the cluster
-            ServerStatus accepted = Stream.concat(
-                            Stream.of(address), known.keySet().stream().filter(each -> wasSeenAt(each, server)))
+            boolean isSourceUnknown = ProbeResult.UNKNOWN.equals(probe.source());
+            HostPort source = isSourceUnknown ? entry.source : probe.source();
+            // replication from another cluster does not count
+            boolean isReceiving = probe.receiving() && (source == null || known.containsKey(source));
+            if (source != null && !source.equals(address)) {
+                recordSourceActivity(servers.get(source), entry, probe);
+            }
+            recordData(entry, probe, isReceiving, accepted(address, probe.server(), known), at);
+            recordRole(entry, probe, source, at);
+            entry.last = isSourceUnknown && entry.last != null
+                    ? probe.server().with(probe.writable(), entry.last.sources())
+                    : probe.server();
+        }
+
+        /** What the Raft log says of the server at this address. A virtual address can lead to another server of the cluster. */
+        private @Nullable ServerStatus accepted(
+                HostPort address, ServerStatus server, Map<HostPort, ServerStatus> known) {
+            return Stream.concat(Stream.of(address), known.keySet().stream().filter(each -> wasSeenAt(each, server)))
                     .flatMap(each -> Stream.ofNullable(known.get(each)))
                     .filter(each -> !each.run().isEmpty() && server.isSameRun(each))
                     .findFirst()
                     .orElse(known.get(address));
+        }
+
+        /** Compares IDs, because MySQL and MariaDB start times have a resolution of one second. */
+        private boolean wasSeenAt(HostPort address, ServerStatus server) {
+            Entry entry = servers.get(address);
+            ServerStatus last = entry == null ? null : entry.last;
+            return server.timeline() > 0 || (last != null && last.id().equals(server.id()));
+        }
+
+        /** Records what the server has written or received, unless it has lost transactions. */
+        private static void recordData(
+                Entry entry, ProbeResult probe, boolean isReceiving, @Nullable ServerStatus accepted, Moment at) {
+            ServerStatus server = probe.server().withoutRole();
+            if (entry.last == null && accepted != null) {
+                entry.written = accepted; // this node has restarted
+            }
             boolean isAccepted = accepted != null && server.isSameRun(accepted);
-            // no earlier probe: this node has restarted, so use the Raft log
-            ServerStatus written = last == null && accepted != null ? accepted : then.written;
             // compare only once per start: new transactions may reuse the sequence numbers of lost ones
-            boolean isCompared = !now.writable() || (last != null && server.isSameRun(last));
-            boolean isReplaced = !isAccepted && (isCompared ? then.isReplaced : !server.continues(written));
-            // replication from another cluster does not count
-            boolean isReceiving = now.receiving() && (source == null || known.containsKey(source));
-            boolean isAlive = now.writable() && !isReplaced;
-            boolean hasReceived = isReceiving && (isAccepted || server.continues(then.received));
-            // the canonical name of an unchanged source changes when a virtual IP is reassigned
-            boolean isRepointed =
-                    !Objects.equals(source, then.source) && (last == null || !last.hasSourcesOf(now.server()));
-            boolean isChanged = now.writable() != then.isWritable;
+            boolean isCompared = !probe.writable() || (entry.last != null && server.isSameRun(entry.last));
+            entry.isReplaced = !isAccepted && (isCompared ? entry.isReplaced : !server.continues(entry.written));
+            if (probe.writable() && !entry.isReplaced) {
+                entry.written = server;
+                entry.aliveAt = at;
+            }
+            if (isReceiving) {
+                entry.receivedAt = at;
+                if (isAccepted || server.continues(entry.received)) {
+                    entry.received = server;
+                    entry.isReplaced = false;
+                }
+            }
+        }
+
+        /** Records a change of the source or of writability. The first probe cannot tell when either began. */
+        private static void recordRole(Entry entry, ProbeResult probe, @Nullable HostPort source, Moment at) {
+            ServerStatus last = entry.last;
+            ServerStatus server = probe.server();
             // detect a reassigned virtual IP; PostgreSQL servers share one ID, so compare timelines too
             boolean isOtherServer = last != null
                     && (!last.id().equals(server.id())
                             || (server.timeline() > last.timeline() && !server.isSameRun(last)));
-            long first = last == null ? NEVER : 0;
-            servers.put(
-                    address,
-                    new Entry(
-                            new ServerHistory(
-                                    isAlive ? server : written,
-                                    hasReceived ? server : then.received,
-                                    isAlive ? 0 : then.aliveMillis,
-                                    then.sentMillis,
-                                    isReceiving ? 0 : then.receivedMillis,
-                                    isRepointed ? isOtherServer ? NEVER : first : then.repointedMillis,
-                                    isRepointed ? then.source : then.previousSource,
-                                    isChanged || isOtherServer ? first : then.changedMillis,
-                                    now.writable(),
-                                    source,
-                                    isReplaced && !hasReceived),
-                            before.nanos(),
-                            isSourceUnknown && last != null
-                                    ? now.server().with(now.writable(), last.sources())
-                                    : now.server(),
-                            null));
-        }
-
-        /**
-         * Whether this server was last seen at the address. Compares IDs, because MySQL and MariaDB start times have a
-         * resolution of one second.
-         */
-        private boolean wasSeenAt(HostPort address, ServerStatus server) {
-            Entry entry = servers.get(address);
-            ServerStatus last = entry == null ? null : entry.last();
-            return server.timeline() > 0 || (last != null && last.id().equals(server.id()));
+            // the canonical name of an unchanged source changes when a virtual IP is reassigned
+            if (!Objects.equals(source, entry.source) && (last == null || !last.hasSourcesOf(server))) {
+                entry.repointedAt = last == null || isOtherServer ? null : at;
+                entry.previousSource = entry.source;
+            }
+            if (last != null && (probe.writable() != entry.isWritable || isOtherServer)) {
+                entry.changedAt = at;
+            }
+            entry.isWritable = probe.writable();
+            entry.source = source;
         }
 
         /** Records whether a replica still receives new events from a source that is unreachable for this node. */
-        private void recordSourceActivity(@Nullable HostPort source, ProbeResult now, Entry before, long nanos) {
-            Entry from = source == null ? null : servers.get(source);
-            if (source == null || from == null || before.last() == null) {
+        private static void recordSourceActivity(@Nullable Entry source, Entry replica, ProbeResult probe) {
+            if (source == null || replica.last == null) {
                 return;
             }
-            String received = before.last().received();
-            long receivedMillis = before.history().receivedMillis;
-            Long unreachableSince = from.unreachableSinceNanos();
-            if (now.receiving()
-                    && unreachableSince != null
-                    && receivedMillis < (nanos - unreachableSince) / NANOS_PER_MILLI
-                    && !received.equals(now.server().received())) {
-                Entry then = from.at(nanos);
-                servers.put(
-                        source,
-                        new Entry(
-                                then.history().with(then.history().aliveMillis, receivedMillis),
-                                then.nanos(),
-                                then.last(),
-                                unreachableSince));
-            } else if (!now.receiving()
-                    && !received.isEmpty()
-                    && now.server().received().isEmpty()) {
-                // the replica has lost its connection to the source too
-                servers.put(
-                        source,
-                        new Entry(
-                                from.history().with(from.history().aliveMillis, NEVER),
-                                from.nanos(),
-                                from.last(),
-                                unreachableSince));
+            String before = replica.last.received();
+            String now = probe.server().received();
+            if (probe.receiving()
+                    && source.unreachableSince != null
+                    && replica.receivedAt != null
+                    && replica.receivedAt.isAfter(source.unreachableSince)
+                    && !before.equals(now)) {
+                source.sentAt = replica.receivedAt;
+            } else if (!probe.receiving() && !before.isEmpty() && now.isEmpty()) {
+                source.sentAt = null; // the replica has lost its connection to the source too
             }
         }
 
@@ -280,9 +244,24 @@ public record ServerHistory(
             servers.keySet().retainAll(addresses);
         }
 
-        public ServerHistory of(HostPort address, long nanos) {
-            Entry server = servers.get(address);
-            return server == null ? NONE : server.at(nanos).history();
+        public ServerHistory of(HostPort address, Moment now) {
+            Entry entry = servers.getOrDefault(address, new Entry());
+            return new ServerHistory(
+                    entry.written,
+                    entry.received,
+                    age(entry.aliveAt, now),
+                    age(entry.sentAt, now),
+                    age(entry.receivedAt, now),
+                    age(entry.repointedAt, now),
+                    entry.previousSource,
+                    age(entry.changedAt, now),
+                    entry.isWritable,
+                    entry.source,
+                    entry.isReplaced);
+        }
+
+        private static long age(@Nullable Moment event, Moment now) {
+            return event == null ? NEVER : now.since(event).toMillis();
         }
     }
 }

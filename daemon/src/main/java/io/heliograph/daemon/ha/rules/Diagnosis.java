@@ -4,6 +4,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -87,15 +88,12 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
         String usual = condition.command(cluster.alias(), server);
         ServerStatus status = view.get(server).server();
+        String role = status.id().contains("-") ? "source" : "master"; // only MySQL has a UUID
         return switch (condition) {
             case WRITES_BLOCKED -> Objects.requireNonNull(status.blockedWrites())
                                     .cause()
-                            == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK
-                    ? Condition.mysql(
-                            server,
-                            // only MySQL has a UUID
-                            "set global rpl_semi_sync_" + (status.id().contains("-") ? "source" : "master")
-                                    + "_enabled = 0")
+                            == Cause.SEMI_SYNC_ACK
+                    ? Condition.mysql(server, "set global rpl_semi_sync_" + role + "_enabled = 0")
                     : Condition.DEAD_MASTER.command(cluster.alias(), server);
             case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
                     ? usual
@@ -114,6 +112,7 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         };
     }
 
+    /** The same diagnosis without a new master. */
     public Diagnosis withoutProposal() {
         return new Diagnosis(
                 new Verdict(null, verdict.condition(), verdict.detail(), verdict.server()), master, advice, command);
@@ -202,12 +201,11 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         Condition condition = verdict.condition();
         HostPort proposal = verdict.masterOrNull();
         boolean isHealthy = condition == Condition.NONE;
-        String symptom = verdict.detail().isEmpty() ? condition.description() : verdict.detail();
         return new ClusterStatus(
                 condition,
                 isHealthy ? Instant.EPOCH : before != null && before.condition() == condition ? before.since() : now,
                 proposal == null
-                        ? symptom + (advice.isEmpty() ? "" : ": " + advice)
+                        ? verdict.description() + (advice.isEmpty() ? "" : ": " + advice)
                         : proposal + " is the new master" + (isHealthy ? "" : "; " + condition.description()),
                 isHealthy || !command.isEmpty() ? command : "heliograph cluster show " + alias,
                 proposal,

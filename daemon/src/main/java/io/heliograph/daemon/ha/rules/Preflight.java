@@ -73,7 +73,9 @@ public final class Preflight {
 
     private final @Nullable ProbeResult probedMaster;
     private final Candidates candidates;
+    /** The published master. */
     private final HostPort from;
+
     private final long millis;
     private final @Nullable HostPort candidate;
     private final List<Blocker> blockers = new ArrayList<>();
@@ -99,10 +101,7 @@ public final class Preflight {
         this.monitored = cluster.monitoring().orElseThrow().servers();
         this.from = cluster.master().address();
         for (HostPort server : monitored) {
-            ServerStatus status = outcomes.apply(server).value();
-            if (status != null) {
-                statuses.put(server, status);
-            }
+            outcome(server).result().ifPresent(status -> statuses.put(server, status));
         }
         this.view = Replicas.view(cluster, names.apply(statuses), statuses);
         Map<HostPort, ProbeResult> judged = new HashMap<>(view);
@@ -122,11 +121,6 @@ public final class Preflight {
     /** Empty if the operation may begin. */
     public List<Blocker> blockers() {
         return blockers.stream().distinct().toList();
-    }
-
-    /** The operation to begin; null if there is no candidate. */
-    public @Nullable Reparent reparent() {
-        return candidate == null ? null : reparent(candidate);
     }
 
     private void check(@Nullable HostPort to) {
@@ -199,10 +193,8 @@ public final class Preflight {
         if (!kind.isIgnorable()) {
             blockers.add(new Blocker(kind, message));
         } else if (!request.ignores(kind)) {
-            String hint = request.isFailover()
-                    ? "; to proceed anyway, add --force"
-                    : "; to proceed anyway, add --ignore " + kind.text();
-            blockers.add(new Blocker(kind, message + hint));
+            String option = request.isFailover() ? "--force" : "--ignore " + kind.text();
+            blockers.add(new Blocker(kind, message + "; to proceed anyway, add " + option));
         }
     }
 
@@ -216,7 +208,7 @@ public final class Preflight {
         String master = "the master " + from;
         String failover = "run heliograph failover " + cluster.alias();
         if (outcome(from).state() == Outcome.State.ERROR) {
-            block(Kind.PROBE_FAILED, describeFailure(from));
+            blockProbeFailed(from);
         } else if (!statuses.containsKey(from)) {
             block(
                     Kind.MASTER_UNREACHABLE,
@@ -258,7 +250,7 @@ public final class Preflight {
         } else if (!monitored.contains(to)) {
             block(Kind.INVALID_CANDIDATE, to + " is not one of the monitored servers");
         } else if (!statuses.containsKey(to)) {
-            block(Kind.PROBE_FAILED, describeFailure(to));
+            blockProbeFailed(to);
         } else if (request.isForced()) {
             ServerStatus status = status(to);
             Stream.concat(status.replicationBlockers().stream(), status.promotionBlockers().stream())
@@ -278,7 +270,7 @@ public final class Preflight {
     private void checkReplica(Candidate replica) {
         HostPort server = replica.server();
         if (!statuses.containsKey(server)) {
-            block(Kind.PROBE_FAILED, describeFailure(server));
+            blockProbeFailed(server);
         } else if (view.containsKey(server)) {
             replica.blockers().forEach(each -> block(each.kind(), server + " " + each.message()));
         }
@@ -309,21 +301,18 @@ public final class Preflight {
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {
-            if (!statuses.containsKey(server)) {
-                if (!server.equals(from)
-                        && !server.equals(to)
-                        && !cluster.acks().excluded().contains(server)) {
-                    block(
-                            Kind.POSSIBLE_DATA_LOSS,
-                            server + " is unreachable, and may have transactions that the other replicas lack");
-                }
-            } else if (to != null
-                    && view.containsKey(to)
-                    && view.containsKey(server)
-                    && !willHave(to, server)
-                    && (!isBest
-                            || view.keySet().stream()
-                                    .noneMatch(donor -> canPassOn(donor) && willHave(donor, server)))) {
+            boolean isExempt = server.equals(from)
+                    || server.equals(to)
+                    || cluster.acks().excluded().contains(server);
+            if (!statuses.containsKey(server) && !isExempt) {
+                block(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        server + " is unreachable, and may have transactions that the other replicas lack");
+            }
+            if (to == null || !view.containsKey(to) || !view.containsKey(server) || willHave(to, server)) {
+                continue;
+            }
+            if (!isBest || view.keySet().stream().noneMatch(donor -> canPassOn(donor) && willHave(donor, server))) {
                 blockers.add(new Blocker(
                         Kind.POSSIBLE_DATA_LOSS,
                         server,
@@ -377,7 +366,12 @@ public final class Preflight {
                 || (!isMasterWritable() && statuses.values().stream().anyMatch(ServerStatus::isSemiSyncReplica));
     }
 
-    private Reparent reparent(HostPort to) {
+    /** The operation to begin; null if there is no candidate. */
+    public @Nullable Reparent reparent() {
+        HostPort to = candidate;
+        if (to == null) {
+            return null;
+        }
         return Reparent.of(
                 request.kind(),
                 from,
@@ -419,7 +413,9 @@ public final class Preflight {
         return statuses.getOrDefault(server, ServerStatus.UNKNOWN);
     }
 
-    private String describeFailure(HostPort server) {
-        return "the probe of " + server + " failed: " + outcome(server).message();
+    private void blockProbeFailed(HostPort server) {
+        block(
+                Kind.PROBE_FAILED,
+                "the probe of " + server + " failed: " + outcome(server).message());
     }
 }

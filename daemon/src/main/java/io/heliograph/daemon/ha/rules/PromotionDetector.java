@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -66,6 +67,11 @@ public final class PromotionDetector {
             return new Verdict(null, condition);
         }
 
+        /** The detail, or else the condition's description. */
+        String description() {
+            return detail.isEmpty() ? condition.description() : detail;
+        }
+
         public Optional<HostPort> newMaster() {
             return Optional.ofNullable(masterOrNull);
         }
@@ -84,7 +90,9 @@ public final class PromotionDetector {
     }
 
     private final HostPort published;
+    /** The members, each with its recorded status. */
     private final Map<HostPort, ServerStatus> known;
+
     private final ClusterView view;
     private final ProbeResult master;
     /** False if the published address responds with a different server, or with one that has lost transactions. */
@@ -125,14 +133,11 @@ public final class PromotionDetector {
             return false;
         }
         ProbeResult probe = view.get(server);
+        ServerStatus last =
+                probe.isReachable() ? probe.server() : probe.history().received();
         return master.server().timeline() > 0
                 || published.equals(view.aliases().get(server))
-                || master.server()
-                        .id()
-                        .equals((probe.isReachable()
-                                        ? probe.server()
-                                        : probe.history().received())
-                                .id());
+                || master.server().id().equals(last.id());
     }
 
     /**
@@ -180,27 +185,22 @@ public final class PromotionDetector {
         return replaced;
     }
 
-    /** What the group knows of the servers. After their list has changed, only which ones are eligible. */
+    /** The members, as the Raft log has recorded them. Their statuses are unknown after the list of servers has changed. */
     public static Map<HostPort, ServerStatus> knownFromLog(RegisteredCluster cluster) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         Map<HostPort, ServerStatus> known = new HashMap<>();
         known.put(cluster.master().address(), ServerStatus.UNKNOWN);
         monitoring.eligible().forEach(server -> known.put(server, ServerStatus.UNKNOWN));
-        monitoring
-                .known()
-                .forEach(each -> known.put(
-                        each.server(),
-                        ServerStatus.of(
-                                "",
-                                each.run(),
-                                each.starts(),
-                                each.timeline(),
-                                GtidSet.parse(each.position()),
-                                GtidSet.NONE)));
+        for (KnownServer each : monitoring.known()) {
+            GtidSet position = GtidSet.parse(each.position());
+            known.put(
+                    each.server(),
+                    ServerStatus.of("", each.run(), each.starts(), each.timeline(), position, GtidSet.NONE));
+        }
         return known;
     }
 
-    /** Whether the log does not say yet which servers are known: others than before, restarted ones, or ones with a new history. */
+    /** Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions. */
     public static boolean mustRemember(Map<HostPort, ServerStatus> known, Map<HostPort, ServerStatus> before) {
         return !known.keySet().equals(before.keySet())
                 || known.entrySet().stream().anyMatch(each -> {
@@ -208,7 +208,7 @@ public final class PromotionDetector {
                     ServerStatus now = each.getValue();
                     return !old.run().equals(now.run())
                             || old.starts() > now.starts()
-                            || !old.position().subtract(now.executed()).isEmpty();
+                            || !now.executed().contains(old.position());
                 });
     }
 
@@ -238,7 +238,6 @@ public final class PromotionDetector {
             }
         }
         Verdict now = condition(writable);
-        String description = now.detail().isEmpty() ? now.condition().description() : now.detail();
         return reported.stream()
                 .filter(server -> !server.equals(published))
                 .flatMap(server -> Stream.ofNullable(rejection(server)))
@@ -247,12 +246,17 @@ public final class PromotionDetector {
                     String reason = rejection.server() + " was reported as promoted, but " + rejection.detail();
                     // advice and command are about the server of the condition
                     return rejection.condition() == Condition.NONE
-                            ? new Verdict(null, now.condition(), reason + "; " + description, now.server())
+                            ? new Verdict(null, now.condition(), reason + "; " + now.description(), now.server())
                             : new Verdict(null, rejection.condition(), reason, rejection.server());
                 })
                 .orElse(now);
     }
 
+    private boolean anyOther(Predicate<HostPort> filter) {
+        return !others(filter).isEmpty();
+    }
+
+    /** The matching servers, without the published master. */
     private Set<HostPort> others(Predicate<HostPort> filter) {
         return view.servers().keySet().stream()
                 .filter(server -> !server.equals(published) && filter.test(server))
@@ -267,6 +271,11 @@ public final class PromotionDetector {
                 && (before.run().isEmpty()
                         || before.run().equals(now.run())
                         || (now.timeline() > before.timeline() && hasKeptTransactions(server)));
+    }
+
+    /** Whether a server is the published master, or replicates from it directly or through intermediate masters. */
+    private boolean isBelowMaster(HostPort server) {
+        return view.rootOf(server, published).equals(published);
     }
 
     private ServerHistory history(HostPort server) {
@@ -297,26 +306,22 @@ public final class PromotionDetector {
         return view.get(probe.source()).writable() || root.equals(server) ? probe.source() : root;
     }
 
+    /** Whether no other member points to another master, and no other server has become writable since the master last was. */
     private boolean isUncontested(HostPort server) {
-        return others(other -> !other.equals(server)
-                        && (masterOf(other) == null
-                                ? view.get(other).writable() && history(other).changedMillis() < lastWritableMillis
-                                : !server.equals(masterOf(other))))
-                .isEmpty();
+        return !anyOther(other -> !other.equals(server)
+                && (masterOf(other) == null
+                        ? view.get(other).writable() && history(other).changedMillis() < lastWritableMillis
+                        : !server.equals(masterOf(other))));
     }
 
     private boolean hasRepointedReplicas(HostPort server) {
         // ignore a replica that was repointed long ago, when the server was only an intermediate master
-        long since = Math.min(
-                MEMBERSHIP_GRACE_MILLIS,
-                REPLICA_SKEW_MILLIS
-                        + Math.min(
-                                master.history().changedMillis(),
-                                history(server).changedMillis()));
-        boolean isRepointed = !others(replica -> !replica.equals(server)
-                        && server.equals(masterOf(replica))
-                        && history(replica).repointedMillis() < (isDead ? lastWritableMillis : since))
-                .isEmpty();
+        long changedMillis =
+                Math.min(master.history().changedMillis(), history(server).changedMillis());
+        long since = Math.min(MEMBERSHIP_GRACE_MILLIS, REPLICA_SKEW_MILLIS + changedMillis);
+        boolean isRepointed = anyOther(replica -> !replica.equals(server)
+                && server.equals(masterOf(replica))
+                && history(replica).repointedMillis() < (isDead ? lastWritableMillis : since));
         return isRepointed
                 && (isWritable ? server.equals(masterOf(server)) : hasData(server))
                 && (isDead || (isAbandonedFor(server) && isUncontested(server)));
@@ -327,18 +332,19 @@ public final class PromotionDetector {
      * count (MySQL), it must have been read-only for a while.
      */
     private boolean isAbandonedFor(HostPort server) {
-        return (master.receiving()
-                        && server.equals(master.source())
-                        && view.get(server).source() == null)
-                || (master.server().replicas() < 0
-                        ? master.isReachable() && !isWritable && lastWritableMillis >= REPLICA_SKEW_MILLIS
-                        : master.server().replicas() == 0
-                                && (!isWritable
-                                        || known.keySet().stream()
-                                                .allMatch(each -> view.get(each).isReachable()
-                                                        // it was already down before the promotion
-                                                        || history(each).receivedMillis()
-                                                                > promotedMillis(server) + REPLICA_SKEW_MILLIS)));
+        if (master.receiving()
+                && server.equals(master.source())
+                && view.get(server).source() == null) {
+            return true;
+        }
+        if (master.server().replicas() < 0) {
+            return master.isReachable() && !isWritable && lastWritableMillis >= REPLICA_SKEW_MILLIS;
+        }
+        Predicate<HostPort> isAccountedFor = member -> view.get(member).isReachable()
+                // it was already down before the promotion
+                || history(member).receivedMillis() > promotedMillis(server) + REPLICA_SKEW_MILLIS;
+        return master.server().replicas() == 0
+                && (!isWritable || known.keySet().stream().allMatch(isAccountedFor));
     }
 
     /** Whether a replica was promoted after the master had died, and no member points to another master. */
@@ -417,8 +423,8 @@ public final class PromotionDetector {
         GtidSet received = server.history().received().executed();
         GtidSet all = required.position();
         return !all.isEmpty() // MySQL without GTIDs proves nothing
-                && all.subtract(server.server().executed()).isEmpty()
-                && (received.isEmpty() || all.subtract(received).isEmpty());
+                && server.server().executed().contains(all)
+                && (received.isEmpty() || received.contains(all));
     }
 
     /** Why a reported promotion of this server is rejected; null if it is accepted. */
@@ -444,10 +450,8 @@ public final class PromotionDetector {
                 && probe.history().receivedMillis()
                         <= lastWritableMillis + (isLater && !isDead ? MEMBERSHIP_GRACE_MILLIS : REPLICA_SKEW_MILLIS);
         boolean isOutdated = !isLater
-                && !others(other -> view.get(other).writable()
-                                && isMember(other)
-                                && promotedMillis(other) <= lastWritableMillis)
-                        .isEmpty();
+                && anyOther(other ->
+                        view.get(other).writable() && isMember(other) && promotedMillis(other) <= lastWritableMillis);
         if (isOutdated) {
             return reject(server, Condition.NONE, "was superseded by a later promotion");
         }
@@ -459,8 +463,7 @@ public final class PromotionDetector {
         // a restored PostgreSQL backup reuses WAL positions
         boolean isAmbiguous = isWritable
                 || (isPostgres && !isPromoted)
-                || !others(other -> !other.equals(server) && view.get(other).writable() && isMember(other))
-                        .isEmpty();
+                || anyOther(other -> !other.equals(server) && view.get(other).writable() && isMember(other));
         if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
             return reject(
                     server,
@@ -492,45 +495,46 @@ public final class PromotionDetector {
                             ? Condition.MISSING_TRANSACTIONS
                             : Condition.IDENTITY_CHANGED);
         }
-        List<HostPort> others = writable.stream()
-                .filter(server -> !view.rootOf(server, published).equals(published))
+        List<HostPort> rivals = writable.stream()
+                .filter(server -> !isBelowMaster(server))
                 // those that have the data first
                 .sorted(Comparator.comparing((HostPort server) -> rejection(server) != null)
                         .thenComparing(HostPort::toString))
                 .toList();
-        if (isWritable && master.server().blockedWrites() != null) {
+        return isWritable ? conditionWithWritableMaster(writable, rivals) : conditionWithoutWritableMaster(rivals);
+    }
+
+    /**
+     * @param writable the other writable servers
+     * @param rivals those of them that do not replicate from the master
+     */
+    private Verdict conditionWithWritableMaster(Set<HostPort> writable, List<HostPort> rivals) {
+        ServerStatus status = master.server();
+        if (status.blockedWrites() != null) {
+            return about(Condition.WRITES_BLOCKED, published, "responds, but " + status.blockedWrites());
+        }
+        if (rivals.stream()
+                .anyMatch(server -> view.get(server).server().executed().isUnrelatedTo(status.executed()))) {
             return about(
-                    Condition.WRITES_BLOCKED,
-                    published,
-                    "responds, but " + master.server().blockedWrites());
+                    Condition.ERRANT_TRANSACTIONS,
+                    rivals.get(0),
+                    "accepts writes, and has the data of another cluster");
         }
-        if (isWritable) {
-            return others.stream().anyMatch(server -> view.get(server)
-                            .server()
-                            .executed()
-                            .isUnrelatedTo(master.server().executed()))
-                    ? about(
-                            Condition.ERRANT_TRANSACTIONS,
-                            others.get(0),
-                            "accepts writes, and has the data of another cluster")
-                    : !others.isEmpty()
-                            ? about(
-                                    Condition.SPLIT_BRAIN,
-                                    others.get(0),
-                                    "is writable too, and does not replicate from " + published)
-                            : !writable.isEmpty()
-                                    ? about(
-                                            Condition.WRITABLE_REPLICA,
-                                            writable.iterator().next(),
-                                            "is a replica, and accepts writes")
-                                    : Verdict.keep(
-                                            !view.hasRunningReplica(published)
-                                                    ? Condition.NO_REPLICA
-                                                    : view.servers().values().stream()
-                                                                    .anyMatch(each -> each.state() == State.FAILED)
-                                                            ? Condition.REPLICA_PROBE_FAILED
-                                                            : Condition.NONE);
+        if (!rivals.isEmpty()) {
+            return about(
+                    Condition.SPLIT_BRAIN, rivals.get(0), "is writable too, and does not replicate from " + published);
         }
+        if (!writable.isEmpty()) {
+            return about(Condition.WRITABLE_REPLICA, writable.iterator().next(), "is a replica, and accepts writes");
+        }
+        if (!view.hasRunningReplica(published)) {
+            return Verdict.keep(Condition.NO_REPLICA);
+        }
+        boolean hasFailedProbe = anyOther(server -> view.get(server).state() == State.FAILED);
+        return Verdict.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
+    }
+
+    private Verdict conditionWithoutWritableMaster(List<HostPort> rivals) {
         if (!view.servers().containsKey(published) && !view.aliases().containsKey(published)) {
             return about(Condition.MASTER_UNMONITORED, published, "is published, but not monitored");
         }
@@ -540,25 +544,28 @@ public final class PromotionDetector {
                     master.state() == State.UNREACHABLE ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
                     master.note().isEmpty() ? "" : published + ": " + master.note());
         }
-        if (!others.isEmpty()) {
-            Verdict rejection = rejection(others.get(0));
-            return about(
-                    rejection == null ? Condition.UNCONFIRMED_PROMOTION : Condition.STALE_WRITABLE_SERVER,
-                    others.get(0),
-                    rejection == null
-                            ? "is writable, but nothing confirms that it is the new master"
-                            : "accepts writes, but cannot be the new master: it " + rejection.detail());
+        if (!rivals.isEmpty()) {
+            HostPort rival = rivals.get(0);
+            Verdict rejection = rejection(rival);
+            return rejection == null
+                    ? about(
+                            Condition.UNCONFIRMED_PROMOTION,
+                            rival,
+                            "is writable, but nothing confirms that it is the new master")
+                    : about(
+                            Condition.STALE_WRITABLE_SERVER,
+                            rival,
+                            "accepts writes, but cannot be the new master: it " + rejection.detail());
         }
-        boolean isStandby =
-                master.receiving() && master.source() != null && !view.servers().containsKey(master.source());
-        if (isStandby
-                && !others(server -> view.get(server).receiving()
-                                && Objects.equals(
-                                        master.source(), view.get(server).source()))
-                        .isEmpty()) {
+        HostPort source = master.receiving() ? master.source() : null;
+        boolean isStandby = source != null && !view.servers().containsKey(source);
+        if (source != null
+                && isStandby
+                && anyOther(server -> view.get(server).receiving()
+                        && source.equals(view.get(server).source()))) {
             return about(
                     Condition.MASTER_READ_ONLY,
-                    Objects.requireNonNull(master.source()),
+                    source,
                     "seems to be the new master: all servers replicate from it. It is not monitored");
         }
         return Verdict.keep(
@@ -584,8 +591,7 @@ public final class PromotionDetector {
             return next;
         }
         view.servers().forEach((server, probe) -> {
-            boolean isReplica =
-                    probe.receiving() && view.rootOf(server, published).equals(published);
+            boolean isReplica = probe.receiving() && now.isBelowMaster(server);
             ServerStatus old = before.get(server);
             if (server.equals(published) || isReplica) {
                 next.put(server, probe.server());
@@ -596,16 +602,13 @@ public final class PromotionDetector {
         return next;
     }
 
-    /**
-     * Time since a replica became writable, or was repointed outside the cluster; 0 if it is only stopped or down.
-     */
+    /** Time since a replica became writable, or was repointed outside the cluster; 0 if it is only stopped or down. */
     private long detachedMillis(HostPort server) {
         ProbeResult probe = view.get(server);
-        boolean hasForeignSource =
-                probe.source() != null && !view.rootOf(server, published).equals(published);
-        return !probe.isReachable() || (!probe.writable() && !(probe.receiving() && hasForeignSource))
-                ? 0
-                : Math.min(probe.history().changedMillis(), probe.history().repointedMillis());
+        boolean hasForeignSource = probe.receiving() && probe.source() != null && !isBelowMaster(server);
+        return probe.isReachable() && (probe.writable() || hasForeignSource)
+                ? Math.min(probe.history().changedMillis(), probe.history().repointedMillis())
+                : 0;
     }
 
     /**
@@ -617,10 +620,9 @@ public final class PromotionDetector {
         return !isSameServer
                 && !master.server().executed().isEmpty()
                 && !had.isUnrelatedTo(master.server().executed())
-                && !others(replica -> view.get(replica).receiving()
-                                && published.equals(view.get(replica).source())
-                                && history(replica).receivedMillis() < lastWritableMillis - MEMBERSHIP_GRACE_MILLIS)
-                        .isEmpty();
+                && anyOther(replica -> view.get(replica).receiving()
+                        && published.equals(view.get(replica).source())
+                        && history(replica).receivedMillis() < lastWritableMillis - MEMBERSHIP_GRACE_MILLIS);
     }
 
     /** Whether a replica was restarted as a replica, with its data. */

@@ -54,10 +54,6 @@ final class PreflightServers implements AutoCloseable {
         return statuses;
     }
 
-    String describeFailure(HostPort server) {
-        return "the probe of " + server + " failed: " + outcome(server).message();
-    }
-
     @Override
     public void close() {
         connections.values().forEach(MySqlAdmin::close);

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,15 +70,12 @@ public final class ReparentPlanner {
         this.threads = threads;
     }
 
-    private PreflightServers connect(DatabaseProbe open, RegisteredCluster cluster) {
+    private PreflightServers connect(RegisteredCluster cluster) {
         return new PreflightServers(
                 cluster.monitoring().orElseThrow().servers(),
-                server -> new MySqlAdmin(server, open, false, () -> replication.apply(cluster.alias())),
+                server -> new MySqlAdmin(
+                        server, Objects.requireNonNull(probe), false, () -> replication.apply(cluster.alias())),
                 threads);
-    }
-
-    private Map<HostPort, ProbeResult> view(RegisteredCluster cluster, PreflightServers servers) {
-        return Replicas.view(cluster, topology.names(cluster, servers.statuses()), servers.statuses());
     }
 
     /**
@@ -135,7 +133,6 @@ public final class ReparentPlanner {
     }
 
     private Plan check(RegisteredCluster cluster, Request request) {
-        DatabaseProbe open = probe;
         Monitoring monitoring = cluster.monitoringOrNull();
         if (monitoring == null) {
             return blocked(
@@ -148,13 +145,13 @@ public final class ReparentPlanner {
             return blocked(
                     cluster, Kind.UNSUPPORTED_DATABASE, "switchover and failover support only MySQL and MariaDB");
         }
-        if (open == null) {
+        if (probe == null) {
             return blocked(
                     cluster,
                     Kind.MISSING_LOGIN,
                     "this node has no MySQL login; set topology.mysql in its configuration");
         }
-        try (PreflightServers servers = connect(open, cluster)) {
+        try (PreflightServers servers = connect(cluster)) {
             return check(cluster, request, servers);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
@@ -181,10 +178,8 @@ public final class ReparentPlanner {
             long maxDataLossMillis,
             boolean isForced,
             List<String> problems) {
-        HostPort master = cluster.master().address();
         List<HostPort> monitored = cluster.monitoring().orElseThrow().servers();
-        DatabaseProbe open = probe;
-        if (open == null || replication.apply(cluster.alias()) == null) {
+        if (probe == null || replication.apply(cluster.alias()) == null) {
             problems.add("set topology.mysql and topology.replication on every node");
             return FailoverPolicy.NONE;
         }
@@ -192,36 +187,39 @@ public final class ReparentPlanner {
         List<HostPort> excluded = state.get().clusters().get(cluster.alias()).orElse(cluster).acks().excluded().stream()
                 .filter(monitored::contains)
                 .toList();
-        try (PreflightServers servers = connect(open, cluster)) {
+        try (PreflightServers servers = connect(cluster)) {
             Map<HostPort, ServerStatus> statuses = servers.statuses();
+            HostPort master = cluster.master().address();
             boolean isAsync = maxDataLossMillis > 0;
             RegisteredCluster planned = cluster.withPolicy(FailoverPolicy.manual(noPromote));
+            Map<HostPort, ProbeResult> view = Replicas.view(planned, topology.names(planned, statuses), statuses);
             // the policy outlasts every maintenance
-            Candidates candidates = Candidates.of(planned, view(planned, servers), Long.MAX_VALUE);
+            Candidates candidates = Candidates.of(planned, view, Long.MAX_VALUE);
             List<HostPort> semiSyncServers = new ArrayList<>(excluded);
             for (HostPort address : monitored) {
                 ServerStatus status = statuses.get(address);
-                MySqlAdmin server = servers.get(address);
                 if (excluded.contains(address)) {
                     continue;
                 }
                 if (status == null) {
-                    problems.add(servers.describeFailure(address));
+                    problems.add("the probe of " + address + " failed: "
+                            + servers.outcome(address).message());
                     continue;
                 }
+                Consumer<String> report = reason -> problems.add(address + " " + reason);
                 Candidate candidate = candidates.get(address).orElse(null);
                 if (candidate == null || noPromote.contains(address)) {
-                    status.replicationBlockers().forEach(reason -> problems.add(address + " " + reason));
-                    status.promotionBlockers().stream()
-                            .filter(reason -> candidate == null || status.isSemiSyncReplica())
-                            .forEach(reason -> problems.add(address + " " + reason));
+                    status.replicationBlockers().forEach(report);
+                    if (candidate == null || status.isSemiSyncReplica()) {
+                        status.promotionBlockers().forEach(report);
+                    }
                 } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
                     problems.add(candidate.message() + (candidate.isIgnorable() ? FORCE : ""));
                 }
                 if (!isAsync && !status.supportsSemiSync() && !noPromote.contains(address)) {
                     problems.add(address + " lacks the plugins for semi-synchronous replication");
                 }
-                String missing = server.missingPrivileges(false);
+                String missing = servers.get(address).missingPrivileges(false);
                 if (!missing.isEmpty()) {
                     problems.add("missing privileges on " + address + ": " + missing);
                 }
@@ -229,34 +227,17 @@ public final class ReparentPlanner {
                     semiSyncServers.add(address);
                 }
                 if (!isAsync || !address.equals(master)) {
-                    status.failoverWarnings().forEach(problem -> problems.add(address + " " + problem));
+                    status.failoverWarnings().forEach(report);
                 }
             }
-            MySqlAdmin source = servers.get(master);
-            if (isAsync && source.last().isSemiSyncMaster()) {
+            ServerStatus source = servers.get(master).last();
+            if (isAsync && source.isSemiSyncMaster()) {
                 problems.add(master + " uses semi-sync, which loses no data: use --max-data-loss none");
             } else if (isAsync
                     && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
                 problems.add("no replica can be promoted");
-            } else if (!isAsync
-                    && statuses.containsKey(master)
-                    && !source.last().isSemiSyncMaster()) {
-                problems.add("to accept data loss with asynchronous replication, add --max-data-loss 5s");
-            } else if (statuses.containsKey(master) && source.last().isSemiSyncMaster()) {
-                int connected = source.semiSyncReplicas();
-                int needed = source.last().requiredAcks() + 1;
-                long known = statuses.entrySet().stream()
-                        .filter(each ->
-                                !each.getKey().equals(master) && each.getValue().isSemiSyncReplica())
-                        .count();
-                if (connected != known) {
-                    problems.add(master + " has " + connected + " semi-synchronous replicas, but " + known
-                            + " of them are monitored: an unknown one could have the only copy of a transaction");
-                }
-                if (semiSyncServers.size() < needed) {
-                    problems.add(semiSyncServers.size() + " replicas send semi-sync ACKs, but " + needed
-                            + " must: after one is promoted, its commits need ACKs from the others");
-                }
+            } else if (!isAsync && statuses.containsKey(master)) {
+                checkSemiSync(servers, master, semiSyncServers.size(), problems);
             }
             if (problems.isEmpty()) {
                 for (HostPort next : candidates.eligible()) {
@@ -274,14 +255,33 @@ public final class ReparentPlanner {
             }
             semiSyncServers.add(master);
             return FailoverPolicy.lossless(
-                    new SemiSync(
-                            semiSyncServers,
-                            source.last().requiredAcks(),
-                            source.last().semiSyncTimeoutMillis()),
-                    noPromote);
+                    new SemiSync(semiSyncServers, source.requiredAcks(), source.semiSyncTimeoutMillis()), noPromote);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
             return FailoverPolicy.NONE;
+        }
+    }
+
+    /** Checks that semi-sync can prove that a failover loses nothing, with this many replicas that send ACKs. */
+    private static void checkSemiSync(PreflightServers servers, HostPort master, int replicas, List<String> problems)
+            throws ServerError, IOException {
+        MySqlAdmin source = servers.get(master);
+        if (!source.last().isSemiSyncMaster()) {
+            problems.add("to accept data loss with asynchronous replication, add --max-data-loss 5s");
+            return;
+        }
+        int connected = source.semiSyncReplicas();
+        int needed = source.last().requiredAcks() + 1;
+        long known = servers.statuses().entrySet().stream()
+                .filter(each -> !each.getKey().equals(master) && each.getValue().isSemiSyncReplica())
+                .count();
+        if (connected != known) {
+            problems.add(master + " has " + connected + " semi-synchronous replicas, but " + known
+                    + " of them are monitored: an unknown one could have the only copy of a transaction");
+        }
+        if (replicas < needed) {
+            problems.add(replicas + " replicas send semi-sync ACKs, but " + needed
+                    + " must: after one is promoted, its commits need ACKs from the others");
         }
     }
 

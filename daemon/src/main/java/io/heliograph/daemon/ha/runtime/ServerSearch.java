@@ -6,7 +6,6 @@ import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.DatabaseProbe.Replicas;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -91,7 +90,7 @@ public final class ServerSearch {
             if (notProbed.size() < MAX_NOT_PROBED) {
                 notProbed.add(address);
             }
-            return CompletableFuture.completedFuture(ProbeResult.without(State.NOT_PROBED, ""));
+            return CompletableFuture.completedFuture(ProbeResult.NOT_PROBED);
         }
         return probes.computeIfAbsent(address, unused -> queryStatus
                 .apply(address)
@@ -107,7 +106,7 @@ public final class ServerSearch {
     }
 
     private CompletableFuture<Void> list(HostPort address) {
-        found.putIfAbsent(address, ProbeResult.without(State.NOT_PROBED, ""));
+        found.putIfAbsent(address, ProbeResult.NOT_PROBED);
         return probeOnce(address).thenAccept(probeResult -> found.put(address, probeResult));
     }
 

@@ -12,6 +12,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.model.Report;
@@ -79,7 +80,7 @@ class MonitorTest {
                     server,
                     each,
                     PromotionDetector.knownFromLog(cluster()),
-                    nanos - Duration.ofMillis(each.ageMillis()).toNanos()));
+                    new Moment(nanos - Duration.ofMillis(each.ageMillis()).toNanos())));
             roundAfter(500);
         }
     }
@@ -108,7 +109,7 @@ class MonitorTest {
 
     private Report report(Set<String> aliases) {
         Map<HostPort, ProbeResult> servers = new HashMap<>();
-        observed.forEach((server, each) -> servers.put(server, each.with(memory.of(server, node.nanos))));
+        observed.forEach((server, each) -> servers.put(server, each.with(memory.of(server, node.moment()))));
         Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
         aliases.forEach(alias -> clusters.put(alias, servers));
         clusters.computeIfPresent(

@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.model.ServerHistory;
@@ -799,7 +800,7 @@ final class ClusterHistory {
         if (before == null || !before.isLike(now)) {
             changedTick = tick;
         }
-        trackers[node].add(target, now.probeResult(target, names(node)), known, tick * 1_000_000_000L);
+        trackers[node].add(target, now.probeResult(target, names(node)), known, new Moment(tick * 1_000_000_000L));
     }
 
     /** One node's mapping of addresses to servers. */
@@ -867,7 +868,7 @@ final class ClusterHistory {
                         server,
                         last.probeResult(server, names)
                                 .withAge(1_000L * (tick - last.tick()))
-                                .with(trackers[node].of(server, tick * 1_000_000_000L)));
+                                .with(trackers[node].of(server, new Moment(tick * 1_000_000_000L))));
             }
         });
         return report;

@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +23,7 @@ public final class GtidSet {
     public static final GtidSet NONE = new GtidSet("");
 
     private @Nullable String text;
+    /** The intervals of each origin, each as its first and last number. */
     private volatile @Nullable Map<String, List<long[]>> origins;
     /** This set, plus the superseded transactions that {@link #having} added. */
     private final GtidSet all;
@@ -86,13 +86,10 @@ public final class GtidSet {
 
     /** The transactions that originated on the server with this id. */
     public GtidSet of(String id) {
-        // MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id
-        return only(origin -> origin.equals(id) || origin.startsWith(id + ":") || origin.endsWith("-" + id));
-    }
-
-    private GtidSet only(Predicate<String> wanted) {
         Map<String, List<long[]>> some = new HashMap<>(origins());
-        some.keySet().removeIf(wanted.negate());
+        // MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id
+        some.keySet()
+                .removeIf(origin -> !origin.equals(id) && !origin.startsWith(id + ":") && !origin.endsWith("-" + id));
         return new GtidSet(some, null);
     }
 

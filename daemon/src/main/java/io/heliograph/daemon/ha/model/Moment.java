@@ -9,10 +9,6 @@ public record Moment(long nanos) implements Comparable<Moment> {
         return new Moment(nanos + duration.toNanos());
     }
 
-    public Moment minusMillis(long millis) {
-        return plus(Duration.ofMillis(-millis));
-    }
-
     /** Negative if {@code earlier} is later. */
     public Duration since(Moment earlier) {
         return Duration.ofNanos(nanos - earlier.nanos);

@@ -94,8 +94,7 @@ public final class ServerNames {
                         && server.continues(before));
     }
 
-    @Nullable
-    HostPort atAddress(String host, int port) {
+    private @Nullable HostPort atAddress(String host, int port) {
         return monitoring.servers().stream()
                 .filter(server -> server.port() == port && !host.isEmpty() && isSameHost.test(server, host))
                 .findFirst()
@@ -109,13 +108,10 @@ public final class ServerNames {
         if (known != null || !last.apply(address).run().isEmpty()) {
             return canonical(address);
         }
+        boolean isPostgres = monitoring.kind() == Monitoring.Kind.POSTGRESQL;
         List<HostPort> found = monitoring.servers().stream()
-                .filter(each -> !each.equals(replica)
-                        && (monitoring.kind() == Monitoring.Kind.POSTGRESQL
-                                ? isOfTimeline(each, status, source)
-                                : !source.id().isEmpty()
-                                        && source.id().equals(last.apply(each).id())
-                                        && isUnique(source.id(), each, replica)))
+                .filter(each -> !each.equals(replica))
+                .filter(each -> isPostgres ? isOfTimeline(each, status, source) : isIdOf(each, source.id(), replica))
                 .toList();
         return found.size() == 1 ? found.get(0) : address;
     }
@@ -133,7 +129,10 @@ public final class ServerNames {
      * server_id} is unique only within one replication topology, so the server must report at least as many replicas as
      * refer to that ID. It is never trusted for the master's own source, which may be in another cluster.
      */
-    private boolean isUnique(String id, HostPort server, HostPort replica) {
+    private boolean isIdOf(HostPort server, String id, HostPort replica) {
+        if (id.isEmpty() || !id.equals(last.apply(server).id())) {
+            return false;
+        }
         long replicas = monitoring.servers().stream()
                 .filter(each -> last.apply(each).sources().stream()
                         .anyMatch(source -> source.isReceiving() && source.id().equals(id)))

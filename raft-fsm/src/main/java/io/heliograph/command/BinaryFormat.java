@@ -2,10 +2,12 @@ package io.heliograph.command;
 
 import io.heliograph.kv.Entry;
 import io.heliograph.net.HostPort;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +26,47 @@ import org.jspecify.annotations.Nullable;
 public final class BinaryFormat {
 
     private BinaryFormat() {}
+
+    /** Writes a value. */
+    public interface Writer<T> {
+        void write(DataOutputStream out, T value) throws IOException;
+    }
+
+    /** Reads a value. */
+    public interface Reader<T> {
+        T read(DataInputStream in) throws IOException;
+    }
+
+    /** Returns the bytes that the writer produces for the value. */
+    public static <T> byte[] encode(T value, Writer<T> writer) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
+        try {
+            writer.write(new DataOutputStream(bytes), value);
+        } catch (IOException e) {
+            throw new UncheckedIOException("writing to memory", e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Writes the number of items as an int, then each. */
+    public static <T> void writeList(DataOutputStream out, Collection<T> items, Writer<T> writer) throws IOException {
+        out.writeInt(items.size());
+        for (T item : items) {
+            writer.write(out, item);
+        }
+    }
+
+    public static <T> List<T> readList(DataInputStream in, Reader<T> reader) throws IOException {
+        return readItems(in, in.readInt(), reader);
+    }
+
+    static <T> List<T> readItems(DataInputStream in, int count, Reader<T> reader) throws IOException {
+        List<T> items = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            items.add(reader.read(in));
+        }
+        return items;
+    }
 
     /** Writes the length as an int, then UTF-8. */
     public static void writeString(DataOutputStream out, String text) throws IOException {
@@ -61,25 +104,18 @@ public final class BinaryFormat {
     }
 
     public static void writeHostPorts(DataOutputStream out, List<HostPort> addresses) throws IOException {
-        out.writeInt(addresses.size());
-        for (HostPort address : addresses) {
-            writeHostPort(out, address);
-        }
+        writeList(out, addresses, BinaryFormat::writeHostPort);
     }
 
     /**
-     * @throws IOException if there are more than {@code limit}
+     * @throws IOException if there are more than {@link Monitoring#MAX_SERVERS}
      */
-    public static List<HostPort> readHostPorts(DataInputStream in, int limit) throws IOException {
+    public static List<HostPort> readHostPorts(DataInputStream in) throws IOException {
         int count = in.readInt();
-        if (count < 0 || count > limit) {
+        if (count < 0 || count > Monitoring.MAX_SERVERS) {
             throw new IOException(count + " addresses");
         }
-        List<HostPort> addresses = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            addresses.add(readHostPort(in));
-        }
-        return addresses;
+        return readItems(in, count, BinaryFormat::readHostPort);
     }
 
     private static Monitoring.Kind readKind(DataInputStream in) throws IOException {
@@ -102,11 +138,11 @@ public final class BinaryFormat {
         if (count < 0 || count > Monitoring.MAX_SERVERS) {
             throw new IOException(count + " known servers");
         }
-        List<KnownServer> known = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            known.add(new KnownServer(readHostPort(in), readString(in), in.readInt(), in.readInt(), readString(in)));
-        }
-        return known;
+        return readItems(
+                in,
+                count,
+                unused ->
+                        new KnownServer(readHostPort(in), readString(in), in.readInt(), in.readInt(), readString(in)));
     }
 
     /** Writes a byte, 0 for none, then the rest. */
@@ -128,12 +164,7 @@ public final class BinaryFormat {
         }
         in.reset();
         return new Monitoring(
-                readKind(in),
-                readHostPorts(in, Monitoring.MAX_SERVERS),
-                readPlacement(in),
-                readHostPorts(in, Monitoring.MAX_SERVERS),
-                readKnown(in),
-                readAckState(in));
+                readKind(in), readHostPorts(in), readPlacement(in), readHostPorts(in), readKnown(in), readAckState(in));
     }
 
     private static void writeSemiSync(DataOutputStream out, SemiSync semiSync) throws IOException {
@@ -143,7 +174,7 @@ public final class BinaryFormat {
     }
 
     private static SemiSync readSemiSync(DataInputStream in) throws IOException {
-        return new SemiSync(readHostPorts(in, Monitoring.MAX_SERVERS), in.readInt(), in.readLong());
+        return new SemiSync(readHostPorts(in), in.readInt(), in.readLong());
     }
 
     public static void writePolicy(DataOutputStream out, FailoverPolicy policy) throws IOException {
@@ -158,7 +189,7 @@ public final class BinaryFormat {
                 ofWireId(FailoverPolicy.Mode.values(), FailoverPolicy.Mode::wireId, in),
                 readSemiSync(in),
                 in.readLong(),
-                readHostPorts(in, Monitoring.MAX_SERVERS));
+                readHostPorts(in));
     }
 
     /** Writes the sorted addresses, then their texts. */
@@ -172,7 +203,7 @@ public final class BinaryFormat {
 
     private static Map<HostPort, String> readTexts(DataInputStream in) throws IOException {
         Map<HostPort, String> texts = new HashMap<>();
-        for (HostPort server : readHostPorts(in, Monitoring.MAX_SERVERS)) {
+        for (HostPort server : readHostPorts(in)) {
             texts.put(server, readString(in));
         }
         return texts;
@@ -185,7 +216,7 @@ public final class BinaryFormat {
     }
 
     private static Placement readPlacement(DataInputStream in) throws IOException {
-        return new Placement(readTexts(in), readHostPorts(in, Monitoring.MAX_SERVERS), in.readBoolean());
+        return new Placement(readTexts(in), readHostPorts(in), in.readBoolean());
     }
 
     static void writeAckState(DataOutputStream out, AckState state) throws IOException {
@@ -194,7 +225,7 @@ public final class BinaryFormat {
     }
 
     static AckState readAckState(DataInputStream in) throws IOException {
-        return new AckState(readTexts(in), readHostPorts(in, Monitoring.MAX_SERVERS));
+        return new AckState(readTexts(in), readHostPorts(in));
     }
 
     /** Writes a byte, 0 or 1, then the settings if it is 1. */
@@ -210,8 +241,7 @@ public final class BinaryFormat {
 
     static @Nullable ClusterSettings readSettings(DataInputStream in) throws IOException {
         return in.readBoolean()
-                ? new ClusterSettings(
-                        readKind(in), readHostPorts(in, Monitoring.MAX_SERVERS), readPolicy(in), readPlacement(in))
+                ? new ClusterSettings(readKind(in), readHostPorts(in), readPolicy(in), readPlacement(in))
                 : null;
     }
 
@@ -226,11 +256,8 @@ public final class BinaryFormat {
     }
 
     public static FailoverRestrictions readRestrictions(DataInputStream in) throws IOException {
-        int count = in.readInt();
-        List<FailoverRestrictions.Pause> pauses = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            pauses.add(new FailoverRestrictions.Pause(readOptionalHostPort(in), in.readLong(), readString(in)));
-        }
+        List<FailoverRestrictions.Pause> pauses = readList(
+                in, unused -> new FailoverRestrictions.Pause(readOptionalHostPort(in), in.readLong(), readString(in)));
         return new FailoverRestrictions(pauses, in.readLong());
     }
 
@@ -252,7 +279,7 @@ public final class BinaryFormat {
     }
 
     public static Reparent readReparent(DataInputStream in) throws IOException {
-        int limit = Monitoring.MAX_SERVERS;
+
         return new Reparent(
                 in.readLong(),
                 ofWireId(Reparent.Kind.values(), Reparent.Kind::wireId, in),
@@ -260,9 +287,8 @@ public final class BinaryFormat {
                 readHostPort(in),
                 ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
                 readOptionalHostPort(in),
-                new Reparent.Baseline(
-                        readSemiSync(in), readHostPorts(in, limit), readHostPorts(in, limit), readString(in)),
-                readHostPorts(in, limit),
+                new Reparent.Baseline(readSemiSync(in), readHostPorts(in), readHostPorts(in), readString(in)),
+                readHostPorts(in),
                 readString(in),
                 readString(in),
                 readSteps(in));
@@ -278,12 +304,9 @@ public final class BinaryFormat {
     }
 
     public static List<Step> readSteps(DataInputStream in) throws IOException {
-        int count = in.readInt();
-        List<Step> steps = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            steps.add(new Step(in.readLong(), ofWireId(Step.Type.values(), Step.Type::wireId, in), readString(in)));
-        }
-        return steps;
+        return readList(
+                in,
+                unused -> new Step(in.readLong(), ofWireId(Step.Type.values(), Step.Type::wireId, in), readString(in)));
     }
 
     /**
@@ -297,23 +320,6 @@ public final class BinaryFormat {
                 .filter(each -> wireId.applyAsInt(each) == read)
                 .findFirst()
                 .orElseThrow(() -> new IOException("unknown number " + read));
-    }
-
-    /** Writes the number of texts, then each. */
-    public static void writeStrings(DataOutputStream out, Collection<String> texts) throws IOException {
-        out.writeInt(texts.size());
-        for (String text : texts) {
-            writeString(out, text);
-        }
-    }
-
-    public static List<String> readStrings(DataInputStream in) throws IOException {
-        int count = in.readInt();
-        List<String> texts = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            texts.add(readString(in));
-        }
-        return texts;
     }
 
     public static void writeToken(DataOutputStream out, AccessToken token) throws IOException {
@@ -358,22 +364,6 @@ public final class BinaryFormat {
         return new Entry(readString(in), readString(in));
     }
 
-    public static void writeEntries(DataOutputStream out, List<Entry> entries) throws IOException {
-        out.writeInt(entries.size());
-        for (Entry entry : entries) {
-            writeEntry(out, entry);
-        }
-    }
-
-    public static List<Entry> readEntries(DataInputStream in) throws IOException {
-        int count = in.readInt();
-        List<Entry> entries = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            entries.add(readEntry(in));
-        }
-        return entries;
-    }
-
     public static void writeMaster(DataOutputStream out, Master master) throws IOException {
         writeHostPort(out, master.address());
         writeString(out, master.ipv4());
@@ -382,5 +372,13 @@ public final class BinaryFormat {
 
     public static Master readMaster(DataInputStream in) throws IOException {
         return new Master(readHostPort(in), readString(in), readString(in));
+    }
+
+    public static void writeStrings(DataOutputStream out, Collection<String> texts) throws IOException {
+        writeList(out, texts, BinaryFormat::writeString);
+    }
+
+    public static List<String> readStrings(DataInputStream in) throws IOException {
+        return readList(in, BinaryFormat::readString);
     }
 }

@@ -30,12 +30,10 @@ import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Command.SuspendFailover;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -49,15 +47,10 @@ public final class CommandCodec {
     private CommandCodec() {}
 
     public static byte[] encode(Command command) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        DataOutputStream out = new DataOutputStream(bytes);
-        try {
+        return BinaryFormat.encode(command, (out, unused) -> {
             out.writeByte(VERSION);
             writeBody(out, command);
-        } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory", e);
-        }
-        return bytes.toByteArray();
+        });
     }
 
     private static void writeBody(DataOutputStream out, Command command) throws IOException {
@@ -176,68 +169,65 @@ public final class CommandCodec {
     }
 
     private static Command readBody(DataInputStream in, int wireId) throws IOException {
-        for (Command.Type type : Command.Type.values()) {
-            if (type.wireId() == wireId) {
-                return switch (type) {
-                    case BARRIER -> new Barrier();
-                    case SET_MASTER -> readSetMaster(in);
-                    case RAISE_LEVEL -> new RaiseLevel(in.readInt());
-                    case ADD_CLUSTER -> new AddCluster(readSetMaster(in));
-                    case CONFIGURE_CLUSTER -> new ConfigureCluster(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readHostPort(in),
-                            BinaryFormat.readSettings(in),
-                            BinaryFormat.readSettings(in));
-                    case SET_KNOWN -> new SetKnown(
-                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readKnown(in));
-                    case SET_DETECTED_MASTER -> {
-                        long revision = in.readLong();
-                        yield new SetDetectedMaster(readSetMaster(in), revision);
-                    }
-                    case BLANK_MASTER -> new BlankMaster(BinaryFormat.readString(in), in.readLong(), in.readLong());
-                    case SUBMIT_MASTERS -> readSubmitMasters(in);
-                    case REMOVE_CLUSTER -> new RemoveCluster(BinaryFormat.readString(in));
-                    case DELETE_ENTRY -> new DeleteEntry(BinaryFormat.readString(in));
-                    case DELETE_CLUSTER -> new DeleteCluster(BinaryFormat.readString(in));
-                    case RAISE_EPOCH -> new RaiseEpoch(in.readLong());
-                    case BEGIN_GROUP -> new BeginGroup(in.readLong(), in.readLong());
-                    case PUT_ENTRY -> new PutEntry(BinaryFormat.readEntry(in));
-                    case SET_ALIAS -> new SetAlias(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readString(in),
-                            in.readLong());
-                    case CREATE_TOKEN -> new CreateToken(BinaryFormat.readToken(in));
-                    case REVOKE_TOKEN -> new RevokeToken(
-                            BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
-                    case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
-                    case BEGIN_REPARENT -> new BeginReparent(
-                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
-                    case PROMOTE_MASTER -> new PromoteMaster(
-                            in.readLong(), readSetMaster(in), BinaryFormat.readSteps(in));
-                    case ADVANCE_REPARENT -> new AdvanceReparent(
-                            BinaryFormat.readString(in),
-                            in.readLong(),
-                            BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
-                            BinaryFormat.readHostPorts(in, Monitoring.MAX_SERVERS),
-                            BinaryFormat.readSteps(in));
-                    case ABORT_REPARENT -> new AbortReparent(BinaryFormat.readString(in), in.readLong());
-                    case SET_ACK_STATE -> new SetAckState(
-                            BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
-                    case ACKNOWLEDGE -> new Acknowledge(
-                            BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
-                    case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));
-                    case PAUSE -> new Pause(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readOptionalHostPort(in),
-                            in.readLong(),
-                            in.readLong(),
-                            BinaryFormat.readString(in));
-                    case ATTRIBUTED -> readAttributed(in);
-                };
+        Command.Type type = Arrays.stream(Command.Type.values())
+                .filter(each -> each.wireId() == wireId)
+                .findFirst()
+                .orElseThrow(() -> new UndecodableCommandException(
+                        "unknown command type " + wireId + "; run a newer version of heliograph"));
+        return switch (type) {
+            case BARRIER -> new Barrier();
+            case SET_MASTER -> readSetMaster(in);
+            case RAISE_LEVEL -> new RaiseLevel(in.readInt());
+            case ADD_CLUSTER -> new AddCluster(readSetMaster(in));
+            case CONFIGURE_CLUSTER -> new ConfigureCluster(
+                    BinaryFormat.readString(in),
+                    BinaryFormat.readHostPort(in),
+                    BinaryFormat.readSettings(in),
+                    BinaryFormat.readSettings(in));
+            case SET_KNOWN -> new SetKnown(BinaryFormat.readString(in), in.readLong(), BinaryFormat.readKnown(in));
+            case SET_DETECTED_MASTER -> {
+                long revision = in.readLong();
+                yield new SetDetectedMaster(readSetMaster(in), revision);
             }
-        }
-        throw new UndecodableCommandException("unknown command type " + wireId + "; run a newer version of heliograph");
+            case BLANK_MASTER -> new BlankMaster(BinaryFormat.readString(in), in.readLong(), in.readLong());
+            case SUBMIT_MASTERS -> readSubmitMasters(in);
+            case REMOVE_CLUSTER -> new RemoveCluster(BinaryFormat.readString(in));
+            case DELETE_ENTRY -> new DeleteEntry(BinaryFormat.readString(in));
+            case DELETE_CLUSTER -> new DeleteCluster(BinaryFormat.readString(in));
+            case RAISE_EPOCH -> new RaiseEpoch(in.readLong());
+            case BEGIN_GROUP -> new BeginGroup(in.readLong(), in.readLong());
+            case PUT_ENTRY -> new PutEntry(BinaryFormat.readEntry(in));
+            case SET_ALIAS -> new SetAlias(
+                    BinaryFormat.readString(in),
+                    BinaryFormat.readString(in),
+                    BinaryFormat.readString(in),
+                    in.readLong());
+            case CREATE_TOKEN -> new CreateToken(BinaryFormat.readToken(in));
+            case REVOKE_TOKEN -> new RevokeToken(
+                    BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
+            case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
+            case BEGIN_REPARENT -> new BeginReparent(
+                    BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
+            case PROMOTE_MASTER -> new PromoteMaster(in.readLong(), readSetMaster(in), BinaryFormat.readSteps(in));
+            case ADVANCE_REPARENT -> new AdvanceReparent(
+                    BinaryFormat.readString(in),
+                    in.readLong(),
+                    BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
+                    BinaryFormat.readHostPorts(in),
+                    BinaryFormat.readSteps(in));
+            case ABORT_REPARENT -> new AbortReparent(BinaryFormat.readString(in), in.readLong());
+            case SET_ACK_STATE -> new SetAckState(
+                    BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
+            case ACKNOWLEDGE -> new Acknowledge(BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
+            case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));
+            case PAUSE -> new Pause(
+                    BinaryFormat.readString(in),
+                    BinaryFormat.readOptionalHostPort(in),
+                    in.readLong(),
+                    in.readLong(),
+                    BinaryFormat.readString(in));
+            case ATTRIBUTED -> readAttributed(in);
+        };
     }
 
     /** Checks the type before it decodes the command, because deep nesting would overflow the stack. */
@@ -296,10 +286,8 @@ public final class CommandCodec {
         if (count < 0 || count > Command.MAX_SUBMIT) {
             throw new IOException(count + " masters in one command");
         }
-        List<AliasedMaster> masters = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
-            masters.add(new AliasedMaster(BinaryFormat.readString(in), BinaryFormat.readMaster(in)));
-        }
+        List<AliasedMaster> masters = BinaryFormat.readItems(
+                in, count, unused -> new AliasedMaster(BinaryFormat.readString(in), BinaryFormat.readMaster(in)));
         return new SubmitMasters(prefix, masters, in.readLong());
     }
 }

@@ -38,7 +38,7 @@ public final class ClusterRegistry {
     /** Aliases of the clusters that monitor each server, sorted. Looked up for every database connection. */
     private final Map<HostPort, NavigableSet<String>> aliasesByServer = new ConcurrentHashMap<>();
 
-    private final PartsHash hash = new PartsHash();
+    private final PartsHash<RegisteredCluster> hash = new PartsHash<>(SnapshotCodec::writeCluster);
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(byAlias.get(alias));
@@ -144,10 +144,6 @@ public final class ClusterRegistry {
         return hash.value();
     }
 
-    private static PartsHash.Part part(RegisteredCluster cluster) {
-        return out -> SnapshotCodec.writeCluster(out, cluster);
-    }
-
     private static List<String> addressesOf(@Nullable RegisteredCluster cluster) {
         return cluster == null
                 ? List.of()
@@ -158,23 +154,16 @@ public final class ClusterRegistry {
 
     /** Updates the hash and the indexes by address. */
     private void updateIndexes(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
-        List<String> former = addressesOf(before);
         List<String> current = addressesOf(after);
-        for (String address : current) {
-            if (!former.contains(address)) {
-                addresses.add(address);
-            }
-        }
-        for (String address : former) {
-            if (!current.contains(address)) {
-                addresses.remove(address);
-            }
-        }
+        addresses.addAll(current);
+        addressesOf(before).stream()
+                .filter(address -> !current.contains(address))
+                .forEach(addresses::remove);
         if (before != null) {
-            hash.remove(part(before));
+            hash.remove(before);
         }
         if (after != null) {
-            hash.add(part(after));
+            hash.add(after);
         }
         updateServerIndex(alias, serversOf(before), serversOf(after));
     }

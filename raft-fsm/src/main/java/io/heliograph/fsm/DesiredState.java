@@ -36,7 +36,7 @@ public final class DesiredState {
             new TreeSet<>(Comparator.comparing(WriteSet::revision).thenComparing(WriteSet::head));
 
     private final AtomicLong characters = new AtomicLong();
-    private final PartsHash hash = new PartsHash();
+    private final PartsHash<WriteSet> hash = new PartsHash<>(SnapshotCodec::writeSet);
 
     DesiredState(ClusterRegistry clusters) {
         this.clusters = clusters;
@@ -65,12 +65,12 @@ public final class DesiredState {
 
     private void entered(WriteSet set) {
         characters.addAndGet(charactersOf(set));
-        hash.add(out -> SnapshotCodec.writeSet(out, set));
+        hash.add(set);
     }
 
     private void left(WriteSet set) {
         characters.addAndGet(-charactersOf(set));
-        hash.remove(out -> SnapshotCodec.writeSet(out, set));
+        hash.remove(set);
     }
 
     /** Returns the write set with this head, even if it is a deletion. */

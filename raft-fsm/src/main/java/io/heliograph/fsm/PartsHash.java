@@ -1,9 +1,6 @@
 package io.heliograph.fsm;
 
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.heliograph.command.BinaryFormat;
 import java.nio.ByteBuffer;
 
 /**
@@ -11,20 +8,21 @@ import java.nio.ByteBuffer;
  *
  * <p>Threads: guarded by the lock of the state machine.
  */
-final class PartsHash {
+final class PartsHash<T> {
 
-    /** Writes everything that nodes must agree on. */
-    interface Part {
-        void write(DataOutputStream out) throws IOException;
-    }
-
+    private final BinaryFormat.Writer<T> writer;
     private long sum;
 
-    void add(Part part) {
+    /** @param writer writes everything that nodes must agree on */
+    PartsHash(BinaryFormat.Writer<T> writer) {
+        this.writer = writer;
+    }
+
+    void add(T part) {
         sum += hash(part);
     }
 
-    void remove(Part part) {
+    void remove(T part) {
         sum -= hash(part);
     }
 
@@ -32,13 +30,8 @@ final class PartsHash {
         return sum;
     }
 
-    private static long hash(Part part) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            part.write(new DataOutputStream(bytes));
-        } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory", e);
-        }
-        return ByteBuffer.wrap(StateDigest.sha256().digest(bytes.toByteArray())).getLong();
+    private long hash(T part) {
+        return ByteBuffer.wrap(StateDigest.sha256().digest(BinaryFormat.encode(part, writer)))
+                .getLong();
     }
 }

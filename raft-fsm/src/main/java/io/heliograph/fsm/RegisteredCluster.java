@@ -92,30 +92,17 @@ public record RegisteredCluster(
     }
 
     RegisteredCluster withRevision(Revision next) {
-        return withMaster(prefix, master, next);
+        return published(alias, prefix, master, next);
     }
 
-    RegisteredCluster withMaster(String nextPrefix, Master next, Revision nextRevision) {
+    /** Returns a copy with the values that determine its write set. */
+    RegisteredCluster published(String nextAlias, String nextPrefix, Master next, Revision nextRevision) {
         return new RegisteredCluster(
-                alias,
+                nextAlias,
                 name,
                 nextPrefix,
                 next,
                 nextRevision,
-                generation,
-                monitoringOrNull,
-                policy,
-                reparentOrNull,
-                restrictions);
-    }
-
-    RegisteredCluster withAlias(String next) {
-        return new RegisteredCluster(
-                next,
-                name,
-                prefix,
-                master,
-                revision,
                 generation,
                 monitoringOrNull,
                 policy,

@@ -7,14 +7,11 @@ import io.heliograph.command.Reparent;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.zip.CRC32C;
@@ -43,50 +40,49 @@ final class SnapshotCodec {
     }
 
     byte[] encode(ReplicatedState state) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream out = new DataOutputStream(bytes);
-        try {
-            out.writeInt(MAGIC);
-            out.writeInt(state.level());
-            BinaryFormat.writeString(out, groupName);
-            out.writeLong(state.epoch());
-            out.writeLong(state.lastIndex());
-            out.writeBoolean(state.isRestored());
-            out.writeLong(state.group());
-            writeSets(out, List.copyOf(state.desired().all()));
-            writeClusters(out, List.copyOf(state.clusters().all()));
-            writeHistory(out, state.history().all());
-            writeTokens(out, state.tokens());
-            out.writeLong(state.notified());
-            out.writeLong(state.pausedUntil());
-            out.writeInt(crc(bytes.toByteArray(), bytes.size()));
-        } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory", e);
-        }
-        return bytes.toByteArray();
+        byte[] body = BinaryFormat.encode(state, this::writeBody);
+        return ByteBuffer.allocate(body.length + CHECKSUM_BYTES)
+                .put(body)
+                .putInt(crc(body, body.length))
+                .array();
+    }
+
+    private void writeBody(DataOutputStream out, ReplicatedState state) throws IOException {
+        out.writeInt(MAGIC);
+        out.writeInt(state.level());
+        BinaryFormat.writeString(out, groupName);
+        writePosition(out, state);
+        BinaryFormat.writeList(out, state.desired().all(), SnapshotCodec::writeSet);
+        BinaryFormat.writeList(out, state.clusters().all(), SnapshotCodec::writeCluster);
+        writeRest(out, state);
     }
 
     /** What nodes with the same state have in common, without the time that encoding all of it takes. */
     byte[] encodeSummary(ReplicatedState state) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        DataOutputStream out = new DataOutputStream(bytes);
-        try {
+        return BinaryFormat.encode(state, (out, unused) -> {
             BinaryFormat.writeString(out, groupName);
             out.writeInt(state.level());
-            out.writeLong(state.epoch());
-            out.writeLong(state.lastIndex());
-            out.writeBoolean(state.isRestored());
-            out.writeLong(state.group());
+            writePosition(out, state);
             out.writeLong(state.desired().hash());
             out.writeLong(state.clusters().hash());
-            writeHistory(out, state.history().all());
-            writeTokens(out, state.tokens());
-            out.writeLong(state.notified());
-            out.writeLong(state.pausedUntil());
-        } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory", e);
-        }
-        return bytes.toByteArray();
+            writeRest(out, state);
+        });
+    }
+
+    private static void writePosition(DataOutputStream out, ReplicatedState state) throws IOException {
+        out.writeLong(state.epoch());
+        out.writeLong(state.lastIndex());
+        out.writeBoolean(state.isRestored());
+        out.writeLong(state.group());
+    }
+
+    /** Writes everything that follows the clusters. */
+    private static void writeRest(DataOutputStream out, ReplicatedState state) throws IOException {
+        BinaryFormat.writeList(out, state.history().all(), SnapshotCodec::writeChange);
+        BinaryFormat.writeList(out, state.tokens().byName().values(), BinaryFormat::writeToken);
+        BinaryFormat.writeStrings(out, state.tokens().revoked());
+        out.writeLong(state.notified());
+        out.writeLong(state.pausedUntil());
     }
 
     /**
@@ -125,45 +121,28 @@ final class SnapshotCodec {
         }
         state.setGroup(in.readLong());
         state.raiseLevel(level);
-        readSets(in, state);
-        readClusters(in, state);
-        readHistory(in, state);
+        BinaryFormat.readList(in, SnapshotCodec::readSet).forEach(state.desired()::put);
+        BinaryFormat.readList(in, SnapshotCodec::readCluster).forEach(state.clusters()::put);
+        BinaryFormat.readList(in, SnapshotCodec::readChange).forEach(state.history()::add);
         state.setTokens(readTokens(in));
         state.setNotified(in.readLong());
         state.setPausedUntil(in.readLong());
         return state;
     }
 
-    private static void writeSets(DataOutputStream out, List<WriteSet> sets) throws IOException {
-        out.writeInt(sets.size());
-        for (WriteSet set : sets) {
-            writeSet(out, set);
-        }
-    }
-
     static void writeSet(DataOutputStream out, WriteSet set) throws IOException {
         out.writeLong(set.revision().value());
         out.writeLong(set.decidedAt());
         out.writeBoolean(set.isDeletion());
-        BinaryFormat.writeEntries(out, set.entries());
+        BinaryFormat.writeList(out, set.entries(), BinaryFormat::writeEntry);
     }
 
-    private static void readSets(DataInputStream in, ReplicatedState state) throws IOException {
-        int count = in.readInt();
-        for (int i = 0; i < count; i++) {
-            Revision revision = new Revision(in.readLong());
-            long decidedAt = in.readLong();
-            boolean deletion = in.readBoolean();
-            WriteSet.Action action = deletion ? WriteSet.Action.DELETE : WriteSet.Action.SET;
-            state.desired().put(new WriteSet(revision, decidedAt, action, BinaryFormat.readEntries(in)));
-        }
-    }
-
-    private static void writeClusters(DataOutputStream out, List<RegisteredCluster> clusters) throws IOException {
-        out.writeInt(clusters.size());
-        for (RegisteredCluster each : clusters) {
-            writeCluster(out, each);
-        }
+    private static WriteSet readSet(DataInputStream in) throws IOException {
+        return new WriteSet(
+                new Revision(in.readLong()),
+                in.readLong(),
+                in.readBoolean() ? WriteSet.Action.DELETE : WriteSet.Action.SET,
+                BinaryFormat.readList(in, BinaryFormat::readEntry));
     }
 
     static void writeCluster(DataOutputStream out, RegisteredCluster cluster) throws IOException {
@@ -183,71 +162,48 @@ final class SnapshotCodec {
         BinaryFormat.writeRestrictions(out, cluster.restrictions());
     }
 
-    private static void readClusters(DataInputStream in, ReplicatedState state) throws IOException {
-        int count = in.readInt();
-        for (int i = 0; i < count; i++) {
-            state.clusters()
-                    .put(new RegisteredCluster(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readHostPort(in),
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readMaster(in),
-                            new Revision(in.readLong()),
-                            in.readLong(),
-                            BinaryFormat.readMonitoring(in),
-                            BinaryFormat.readPolicy(in),
-                            in.readBoolean() ? BinaryFormat.readReparent(in) : null,
-                            BinaryFormat.readRestrictions(in)));
-        }
+    private static RegisteredCluster readCluster(DataInputStream in) throws IOException {
+        return new RegisteredCluster(
+                BinaryFormat.readString(in),
+                BinaryFormat.readHostPort(in),
+                BinaryFormat.readString(in),
+                BinaryFormat.readMaster(in),
+                new Revision(in.readLong()),
+                in.readLong(),
+                BinaryFormat.readMonitoring(in),
+                BinaryFormat.readPolicy(in),
+                in.readBoolean() ? BinaryFormat.readReparent(in) : null,
+                BinaryFormat.readRestrictions(in));
     }
 
-    private static void writeHistory(DataOutputStream out, List<MasterChange> history) throws IOException {
-        out.writeInt(history.size());
-        for (MasterChange each : history) {
-            BinaryFormat.writeString(out, each.alias());
-            out.writeByte(each.kind().wireId());
-            BinaryFormat.writeHostPort(out, each.from());
-            BinaryFormat.writeHostPort(out, each.to());
-            BinaryFormat.writeString(out, each.reason());
-            out.writeLong(each.revision().value());
-            out.writeLong(each.decidedAt());
-            BinaryFormat.writeString(out, each.by());
-            BinaryFormat.writeSteps(out, each.timeline());
-        }
+    private static void writeChange(DataOutputStream out, MasterChange change) throws IOException {
+        BinaryFormat.writeString(out, change.alias());
+        out.writeByte(change.kind().wireId());
+        BinaryFormat.writeHostPort(out, change.from());
+        BinaryFormat.writeHostPort(out, change.to());
+        BinaryFormat.writeString(out, change.reason());
+        out.writeLong(change.revision().value());
+        out.writeLong(change.decidedAt());
+        BinaryFormat.writeString(out, change.by());
+        BinaryFormat.writeSteps(out, change.timeline());
     }
 
-    private static void readHistory(DataInputStream in, ReplicatedState state) throws IOException {
-        int count = in.readInt();
-        for (int i = 0; i < count; i++) {
-            state.history()
-                    .add(new MasterChange(
-                            BinaryFormat.readString(in),
-                            BinaryFormat.ofWireId(MasterChange.Kind.values(), MasterChange.Kind::wireId, in),
-                            BinaryFormat.readHostPort(in),
-                            BinaryFormat.readHostPort(in),
-                            BinaryFormat.readString(in),
-                            new Revision(in.readLong()),
-                            in.readLong(),
-                            BinaryFormat.readString(in),
-                            BinaryFormat.readSteps(in)));
-        }
-    }
-
-    private static void writeTokens(DataOutputStream out, AccessTokens tokens) throws IOException {
-        out.writeInt(tokens.byName().size());
-        for (AccessToken each : tokens.byName().values()) {
-            BinaryFormat.writeToken(out, each);
-        }
-        BinaryFormat.writeStrings(out, tokens.revoked());
+    private static MasterChange readChange(DataInputStream in) throws IOException {
+        return new MasterChange(
+                BinaryFormat.readString(in),
+                BinaryFormat.ofWireId(MasterChange.Kind.values(), MasterChange.Kind::wireId, in),
+                BinaryFormat.readHostPort(in),
+                BinaryFormat.readHostPort(in),
+                BinaryFormat.readString(in),
+                new Revision(in.readLong()),
+                in.readLong(),
+                BinaryFormat.readString(in),
+                BinaryFormat.readSteps(in));
     }
 
     private static AccessTokens readTokens(DataInputStream in) throws IOException {
-        int count = in.readInt();
         Map<String, AccessToken> byName = new HashMap<>();
-        for (int i = 0; i < count; i++) {
-            AccessToken token = BinaryFormat.readToken(in);
-            byName.put(token.name(), token);
-        }
+        BinaryFormat.readList(in, BinaryFormat::readToken).forEach(token -> byName.put(token.name(), token));
         return new AccessTokens(byName, Set.copyOf(BinaryFormat.readStrings(in)));
     }
 

@@ -58,6 +58,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -141,7 +142,7 @@ public final class StateMachine {
 
     private CommandResult decide(ReplicatedState now, long index, Command command, String by) {
         return switch (command.type()) {
-            case BARRIER -> new Done(Revision.NONE, false, List.of());
+            case BARRIER -> withoutKeys(false);
             case SET_MASTER -> setMaster(now, index, (SetMaster) command, by);
             case ADD_CLUSTER -> addCluster(now, index, ((AddCluster) command).command());
             case CONFIGURE_CLUSTER -> configure(now, index, (ConfigureCluster) command);
@@ -157,18 +158,21 @@ public final class StateMachine {
             case SUSPEND_FAILOVER -> update(now, ((SuspendFailover) command).alias(), StateMachine::suspend);
             case PAUSE -> pause(now, (Pause) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
-            case REMOVE_CLUSTER -> forget(now, index, (RemoveCluster) command);
+            case REMOVE_CLUSTER -> unlessSwitchingOver(
+                    now, ((RemoveCluster) command).alias(), cluster -> removeCluster(now, index, cluster));
             case PUT_ENTRY -> putEntry(now, index, (PutEntry) command);
             case DELETE_ENTRY -> deleteEntry(now, index, (DeleteEntry) command);
-            case DELETE_CLUSTER -> deleteCluster(now, index, (DeleteCluster) command);
+            case DELETE_CLUSTER -> unlessSwitchingOver(
+                    now, ((DeleteCluster) command).alias(), cluster -> deleteCluster(now, index, cluster));
             case RAISE_EPOCH -> raiseEpoch(now, index, (RaiseEpoch) command);
             case BEGIN_GROUP -> beginGroup(now, index, (BeginGroup) command);
-            case SET_ALIAS -> setAlias(now, index, (SetAlias) command);
+            case SET_ALIAS -> unlessSwitchingOver(
+                    now, ((SetAlias) command).from(), cluster -> setAlias(now, index, cluster, (SetAlias) command));
             case CREATE_TOKEN -> createToken(now, ((CreateToken) command).token());
             case REVOKE_TOKEN -> revokeToken(now, (RevokeToken) command);
             case RECORD_NOTIFIED -> {
                 now.setNotified(Math.max(now.notified(), ((RecordNotified) command).revision()));
-                yield new Done(Revision.NONE, true, List.of());
+                yield withoutKeys(true);
             }
             case RAISE_LEVEL -> raiseLevel(now, (RaiseLevel) command);
             case ATTRIBUTED -> throw new IllegalStateException("attributed commands are not nested");
@@ -202,21 +206,30 @@ public final class StateMachine {
                                 + command.expected(),
                         actual.address());
             }
-            Optional<Refused> withReparentId = isSame ? Optional.empty() : rejectDuringSwitchover(cluster);
-            if (withReparentId.isPresent()) {
-                return withReparentId.get();
+            Optional<Refused> switchover = isSame ? Optional.empty() : rejectDuringSwitchover(cluster);
+            if (switchover.isPresent()) {
+                return switchover.get();
             }
             if (isSame && !now.isBlank(cluster)) {
                 now.clusters().put(cluster.withGeneration(Math.max(generation, cluster.generation())));
                 return unchanged(now, cluster);
             }
         }
-        // publishing another master ends a running reparent
-        Reparent reparent = known.filter(cluster ->
+
+        return publishNewMaster(now, index, command, known, continued(known, command), MasterChange.Kind.PUBLISHED, by);
+    }
+
+    /** Publishing another master ends a reparent. Refilling the blank keys of the same master must not end the repointing of the others. */
+    private static @Nullable Reparent continued(Optional<RegisteredCluster> known, SetMaster command) {
+        return known.filter(cluster ->
                         cluster.master().address().equals(command.master().address()))
                 .map(RegisteredCluster::reparentOrNull)
                 .orElse(null);
-        return publishNewMaster(now, index, command, known, reparent, MasterChange.Kind.PUBLISHED, by);
+    }
+
+    /** The result of a command that writes no keys. */
+    private static Done withoutKeys(boolean changed) {
+        return new Done(Revision.NONE, changed, List.of());
     }
 
     private static Done unchanged(ReplicatedState now, RegisteredCluster cluster) {
@@ -322,32 +335,27 @@ public final class StateMachine {
                     .toList();
             now.clusters().put(cluster.withMonitoring(monitoring.withKnown(eligible, command.known())));
         });
-        return new Done(Revision.NONE, known.isPresent(), List.of());
+        return withoutKeys(known.isPresent());
     }
 
     private CommandResult setDetectedMaster(ReplicatedState now, long index, SetDetectedMaster command) {
         SetMaster set = command.command();
         Optional<RegisteredCluster> known = stillCurrent(now, set.alias(), command.revision());
         if (known.isEmpty()) {
-            return new Done(Revision.NONE, false, List.of());
+            return withoutKeys(false);
         }
-        // refilling the blank keys of the same master must not end the repointing of the other servers
-        Reparent reparent = known.filter(cluster ->
-                        cluster.master().address().equals(set.master().address()))
-                .map(RegisteredCluster::reparentOrNull)
-                .orElse(null);
-        Done published = publishNewMaster(now, index, set, known, reparent, MasterChange.Kind.DETECTED, "");
+
+        Done published =
+                publishNewMaster(now, index, set, known, continued(known, set), MasterChange.Kind.DETECTED, "");
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
         now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutEligible()));
         return published;
     }
 
     private CommandResult blankMaster(ReplicatedState now, long index, BlankMaster command) {
-        Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
-        if (known.isEmpty()) {
-            return new Done(Revision.NONE, false, List.of());
-        }
-        return blank(now, index, known.get(), command.decidedAt());
+        return stillCurrent(now, command.alias(), command.revision())
+                .map(cluster -> blank(now, index, cluster, command.decidedAt()))
+                .orElse(withoutKeys(false));
     }
 
     private Done blank(ReplicatedState now, long index, RegisteredCluster known, long decidedAt) {
@@ -400,7 +408,7 @@ public final class StateMachine {
                 .filter(each -> each.isDemoting() && reparentOf(each).id() == command.reparent())
                 .orElse(null);
         if (cluster == null) {
-            return new Done(Revision.NONE, false, List.of());
+            return withoutKeys(false);
         }
         Reparent next = reparentOf(cluster)
                 .promoting(set.master().address(), set.reason())
@@ -466,15 +474,13 @@ public final class StateMachine {
                     cluster,
                     (isNext ? current.in(command.phase(), command.errantServers()) : current).with(command.steps()));
         });
-        return new Done(Revision.NONE, known.isPresent(), List.of());
+        return withoutKeys(known.isPresent());
     }
 
     private static CommandResult abortReparent(ReplicatedState now, AbortReparent command, String by) {
         RegisteredCluster cluster = running(now, command.alias()).orElse(null);
         if (cluster == null) {
-            return now.clusters().get(command.alias()).isEmpty()
-                    ? unknownCluster(command.alias())
-                    : new Done(Revision.NONE, false, List.of());
+            return now.clusters().get(command.alias()).isEmpty() ? unknownCluster(command.alias()) : withoutKeys(false);
         }
         String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
         Reparent aborted = reparentOf(cluster).with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
@@ -488,7 +494,7 @@ public final class StateMachine {
                 now,
                 wouldRestart ? startCooldown(cluster, command.decidedAt()) : cluster,
                 rollsBack ? aborted : aborted.in(Reparent.Phase.DONE, List.of()));
-        return new Done(Revision.NONE, true, List.of());
+        return withoutKeys(true);
     }
 
     private static void record(ReplicatedState now, RegisteredCluster cluster, Reparent reparent) {
@@ -508,7 +514,7 @@ public final class StateMachine {
         Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
         known.ifPresent(cluster -> now.clusters()
                 .put(cluster.withMonitoring(cluster.monitoring().orElseThrow().withAcks(command.state()))));
-        return new Done(Revision.NONE, known.isPresent(), List.of());
+        return withoutKeys(known.isPresent());
     }
 
     private static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
@@ -533,7 +539,7 @@ public final class StateMachine {
     private static CommandResult pause(ReplicatedState now, Pause command) {
         if (command.alias().isEmpty()) {
             now.setPausedUntil(command.until() > command.decidedAt() ? command.until() : 0);
-            return new Done(Revision.NONE, true, List.of());
+            return withoutKeys(true);
         }
         FailoverRestrictions.Pause pause =
                 new FailoverRestrictions.Pause(command.server(), command.until(), command.reason());
@@ -628,7 +634,7 @@ public final class StateMachine {
                 RegisteredCluster cluster = known.get();
                 boolean same = cluster.master().address().equals(each.master().address());
                 Master master = same ? each.master() : cluster.master();
-                RegisteredCluster next = cluster.withMaster(command.prefix(), master, revision);
+                RegisteredCluster next = cluster.published(cluster.alias(), command.prefix(), master, revision);
                 WriteSet set = writeSet(next, command.decidedAt());
                 publish(now, next, now.isBlank(cluster) ? set.blank() : set, heads);
                 entries.addAll(set.entries());
@@ -663,14 +669,18 @@ public final class StateMachine {
                 cluster.master().entries(cluster.prefix(), cluster.alias()));
     }
 
-    private CommandResult setAlias(ReplicatedState now, long index, SetAlias command) {
-        Optional<RegisteredCluster> known = now.clusters().get(command.from());
-        Optional<Refused> rejection =
-                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.from())));
-        if (rejection.isPresent()) {
-            return rejection.get();
+    /** Applies a change to a registered cluster, unless {@link #rejectDuringSwitchover} rejects it. */
+    private static CommandResult unlessSwitchingOver(
+            ReplicatedState now, String alias, Function<RegisteredCluster, CommandResult> change) {
+        RegisteredCluster cluster = now.clusters().get(alias).orElse(null);
+        if (cluster == null) {
+            return unknownCluster(alias);
         }
-        RegisteredCluster cluster = known.get();
+        Optional<Refused> switchover = rejectDuringSwitchover(cluster);
+        return switchover.isPresent() ? switchover.get() : change.apply(cluster);
+    }
+
+    private CommandResult setAlias(ReplicatedState now, long index, RegisteredCluster cluster, SetAlias command) {
         if (command.to().equals(command.from())) {
             return new Done(cluster.revision(), false, List.of());
         }
@@ -686,24 +696,17 @@ public final class StateMachine {
         now.clusters().remove(command.from());
         WriteSet set = publish(
                 now,
-                cluster.withAlias(command.to()).withMaster(command.prefix(), cluster.master(), revision),
+                cluster.published(command.to(), command.prefix(), cluster.master(), revision),
                 command.decidedAt(),
                 heads);
         listener.changed(heads);
         return new Done(revision, true, set.entries());
     }
 
-    private CommandResult forget(ReplicatedState now, long index, RemoveCluster command) {
-        Optional<RegisteredCluster> known = now.clusters().get(command.alias());
-        Optional<Refused> rejection =
-                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.alias())));
-        if (rejection.isPresent()) {
-            return rejection.get();
-        }
+    private Done removeCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
         // its keys stay as they are from now on
-        Done done =
-                now.isBlank(known.get()) ? restore(now, index, known.get()) : new Done(Revision.NONE, true, List.of());
-        now.clusters().remove(command.alias());
+        Done done = now.isBlank(cluster) ? restore(now, index, cluster) : withoutKeys(true);
+        now.clusters().remove(cluster.alias());
         return done;
     }
 
@@ -711,18 +714,12 @@ public final class StateMachine {
         return new Refused(Reason.UNKNOWN_CLUSTER, "no cluster has the alias '" + alias + "'", null);
     }
 
-    private CommandResult deleteCluster(ReplicatedState now, long index, DeleteCluster command) {
-        Optional<RegisteredCluster> known = now.clusters().get(command.alias());
-        Optional<Refused> rejection =
-                known.map(StateMachine::rejectDuringSwitchover).orElse(Optional.of(unknownCluster(command.alias())));
-        if (rejection.isPresent()) {
-            return rejection.get();
-        }
-        now.clusters().remove(command.alias());
+    private Done deleteCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
+        now.clusters().remove(cluster.alias());
         return now.desired()
-                .owning(known.get().head())
+                .owning(cluster.head())
                 .map(set -> delete(now, index, set))
-                .orElseGet(() -> new Done(Revision.NONE, true, List.of()));
+                .orElse(withoutKeys(true));
     }
 
     private CommandResult deleteEntry(ReplicatedState now, long index, DeleteEntry command) {
@@ -781,7 +778,7 @@ public final class StateMachine {
         boolean isHigher = command.atLeast() > now.epoch();
         now.raiseEpoch(command.atLeast());
         if (!isHigher) {
-            return new Done(Revision.NONE, false, List.of());
+            return withoutKeys(false);
         }
         Revision revision = Revision.of(now.epoch(), index);
         List<WriteSet> sets = List.copyOf(now.desired().all());
@@ -810,7 +807,7 @@ public final class StateMachine {
         }
         boolean isHigher = command.atLeast() > now.level();
         now.raiseLevel(command.atLeast());
-        return new Done(Revision.NONE, isHigher, List.of());
+        return withoutKeys(isHigher);
     }
 
     /** Expired tokens are kept as long as there is room, so that operators see why a tool is rejected. */
@@ -823,7 +820,7 @@ public final class StateMachine {
                     && known.clusters().equals(token.clusters())
                     && (known.expiresAt() == 0) == (token.expiresAt() == 0);
             return isSame
-                    ? new Done(Revision.NONE, false, List.of())
+                    ? withoutKeys(false)
                     : new Refused(
                             Reason.TOKEN_REFUSED,
                             "there is a token '" + token.name() + "'; revoke it first, or choose another name",
@@ -838,7 +835,7 @@ public final class StateMachine {
         }
         next.put(token.name(), token);
         now.setTokens(new AccessTokens(next, now.tokens().revoked()));
-        return new Done(Revision.NONE, true, List.of());
+        return withoutKeys(true);
     }
 
     private static CommandResult revokeToken(ReplicatedState now, RevokeToken command) {
@@ -862,7 +859,7 @@ public final class StateMachine {
         }
         boolean hasNewRevocation = revoked.addAll(command.fileHashes());
         now.setTokens(new AccessTokens(next, revoked));
-        return new Done(Revision.NONE, known != null || hasNewRevocation, List.of());
+        return withoutKeys(known != null || hasNewRevocation);
     }
 
     /** Encodes the state: the same bytes on every node that applied the same commands. */

@@ -353,15 +353,14 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {
-        metrics.watchTopology(topology::statuses, alias -> node.machine()
-                .state()
+        metrics.watchTopology(topology::statuses, alias -> node.state()
                 .clusters()
                 .get(alias)
                 .filter(cluster -> cluster.policy().isEnabled())
                 .isPresent());
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
-        metrics.watchHistory(() -> node.machine().state().history().all());
+        metrics.watchHistory(() -> node.state().history().all());
         metrics.watchWarnings(node.warnings());
         metrics.watchWaits(node.delivery()::waits);
         Configuration.HttpTls http = node.configuration().http().tls();

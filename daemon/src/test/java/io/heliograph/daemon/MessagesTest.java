@@ -38,6 +38,8 @@ class MessagesTest {
     private static final Pattern LOG_CALL = Pattern.compile("LOG\\.(trace|debug|info|warn|error)|(context\\.)?log");
     private static final Pattern MESSAGE_TYPE =
             Pattern.compile(".*(Exception|Problem|Refused|Unavailable|Unknown|Uncertain)(<>)?");
+    private static final Pattern FACTORY_CALL =
+            Pattern.compile("HttpProblem\\.(badRequest|conflict)|CliException\\.(usage|refused)");
     private static final Pattern WORDS = Pattern.compile("[a-z]+[,:]? [a-z{]");
 
     @Test
@@ -79,13 +81,15 @@ class MessagesTest {
         return sources;
     }
 
-    /** Collects string expressions in log calls, and in constructors of exceptions, problems and outcomes. */
+    /** Collects string expressions in log calls, and in constructors and factories of exceptions, problems and outcomes. */
     private static final class MessageScanner extends TreeScanner<Void, Set<String>> {
 
         @Override
         public Void visitMethodInvocation(MethodInvocationTree call, Set<String> found) {
             String method = call.getMethodSelect().toString();
-            if (LOG_CALL.matcher(method).matches() || method.endsWith("problem")) {
+            if (LOG_CALL.matcher(method).matches()
+                    || method.endsWith("problem")
+                    || FACTORY_CALL.matcher(method).matches()) {
                 call.getArguments().forEach(argument -> add(argument, found));
             }
             return super.visitMethodInvocation(call, found);

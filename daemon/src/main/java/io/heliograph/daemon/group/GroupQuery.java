@@ -22,6 +22,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,6 +89,12 @@ public final class GroupQuery<Q, A> {
         this.own = own;
         log.serve(subject, request -> respond(() -> read(request, requestType))
                 .thenApplyAsync(GroupQuery::write, EXECUTOR));
+    }
+
+    /** A query that ignores its request, which callers leave empty. */
+    public static <A> GroupQuery<String, A> of(ReplicatedLog log, String name, Type<A> responseType, Supplier<A> own) {
+        return new GroupQuery<>(
+                log, name, new Type<>() {}, responseType, unused -> CompletableFuture.completedFuture(own.get()));
     }
 
     private static ThreadPoolExecutor executor() {

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,12 +35,7 @@ public final class FormatUpgrade {
     public FormatUpgrade(ReplicatedLog log, Supplier<ReplicatedState> state, WriteService writes, int highestLevel) {
         this.log = log;
         this.state = state;
-        this.query = new GroupQuery<>(
-                log,
-                "format-level",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(highestLevel));
+        this.query = GroupQuery.of(log, "format-level", new GroupQuery.Type<>() {}, () -> highestLevel);
         this.writes = writes;
         this.highestLevel = highestLevel;
     }

@@ -1,26 +1,17 @@
 package io.heliograph.daemon.masters;
 
-import io.heliograph.command.AccessToken;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.ConfigureCluster;
-import io.heliograph.command.Command.CreateToken;
-import io.heliograph.command.Command.DeleteCluster;
-import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
-import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
-import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.RemoveCluster;
-import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetMaster;
@@ -150,14 +141,11 @@ public final class WriteService {
         if (!addresses.unresolved().contains(master.host())) {
             return Optional.empty();
         }
+        WriteOutcome unresolved = new WriteOutcome.Refused(
+                "the host " + master.host()
+                        + " cannot be resolved; check its name, or, if clients can resolve it, use heliograph cluster add --unresolved-ok");
         return catchUp()
-                .or(
-                        () -> state.get().clusters().get(alias).isPresent()
-                                ? Optional.empty()
-                                : Optional.of(
-                                        new WriteOutcome.Refused(
-                                                "the host " + master.host()
-                                                        + " cannot be resolved; check its name, or, if clients can resolve it, use heliograph cluster add --unresolved-ok")));
+                .or(() -> state.get().clusters().get(alias).isPresent() ? Optional.empty() : Optional.of(unresolved));
     }
 
     /**
@@ -172,19 +160,18 @@ public final class WriteService {
                 .clusters()
                 .ofMaster(given)
                 .map(RegisteredCluster::alias)
-                .orElseGet(() -> {
-                    List<MasterChange> failovers = state.get().history().all();
-                    for (int i = failovers.size() - 1; i >= 0; i--) {
-                        if (failovers.get(i).from().toString().equals(given)
-                                && failovers
-                                        .get(i)
-                                        .to()
-                                        .equals(canonical(next, failovers.get(i).alias()))) {
-                            return failovers.get(i).alias();
-                        }
-                    }
-                    return given;
-                });
+                .orElseGet(() -> aliasAfterChange(given, next));
+    }
+
+    private String aliasAfterChange(String from, HostPort to) {
+        List<MasterChange> history = state.get().history().all();
+        for (int i = history.size() - 1; i >= 0; i--) {
+            MasterChange change = history.get(i);
+            if (change.from().toString().equals(from) && change.to().equals(canonical(to, change.alias()))) {
+                return change.alias();
+            }
+        }
+        return from;
     }
 
     private boolean isAddress(String given) {
@@ -315,8 +302,7 @@ public final class WriteService {
                 return outcome;
             }
             warnings.forEach(warning -> LOG.warn("{}", warning));
-            return new WriteOutcome.Committed(
-                    done.revision(), true, done.entries(), done.deleted(), done.heads(), warnings);
+            return done.with(warnings);
         }
     }
 
@@ -392,15 +378,12 @@ public final class WriteService {
      */
     public WriteOutcome setAlias(String hint, String to) {
         Command.checkAlias(to);
-        return catchUp().orElseGet(() -> {
-            // an unknown hint is rejected by the state machine
-            String alias = state.get()
-                    .clusters()
-                    .find(hint)
-                    .map(RegisteredCluster::alias)
-                    .orElse(hint);
-            return rename(alias, to);
-        });
+        return catchUp().orElseGet(() -> rename(aliasOfHint(hint), to));
+    }
+
+    /** The alias of the cluster with this alias, name or master. Returns an unknown hint as it is, for the state machine to reject. */
+    public String aliasOfHint(String hint) {
+        return state.get().clusters().find(hint).map(RegisteredCluster::alias).orElse(hint);
     }
 
     /** As {@link #setAlias}, but the cluster must be named by its alias. The keys of the old alias stay in the stores. */
@@ -489,41 +472,6 @@ public final class WriteService {
                 new WriteOutcome.Committed(revision, !entries.isEmpty(), entries, List.of(), heads, List.of()));
     }
 
-    /** Removes a cluster; its keys stay. */
-    public WriteOutcome remove(String alias) {
-        return append(new RemoveCluster(alias));
-    }
-
-    /** Removes a cluster and deletes its keys. */
-    public WriteOutcome delete(String alias) {
-        return append(new DeleteCluster(alias));
-    }
-
-    /** Deletes a plain entry, or all keys that a removed cluster left. */
-    public WriteOutcome deleteEntry(String key) {
-        return append(new DeleteEntry(key));
-    }
-
-    /** Sets a plain entry. */
-    public WriteOutcome put(Entry entry) {
-        return append(new PutEntry(entry));
-    }
-
-    /** Lets a caller use the HTTP API of every node. */
-    public WriteOutcome createToken(AccessToken token) {
-        return append(new CreateToken(token));
-    }
-
-    /** As {@link RevokeToken}. */
-    public WriteOutcome revokeToken(String name, List<String> fileHashes, List<String> otherAdmins) {
-        return append(new RevokeToken(name, fileHashes, otherAdmins));
-    }
-
-    /** As {@link RecordNotified}. */
-    public WriteOutcome recordNotified(long revision) {
-        return append(new RecordNotified(revision));
-    }
-
     /**
      * As {@link ConfigureCluster}.
      *
@@ -542,11 +490,6 @@ public final class WriteService {
     public WriteOutcome beginReparent(String alias, long revision, Reparent reparent, String by) {
         Command command = new BeginReparent(alias, revision, reparent, clock.millis());
         return append(by.isEmpty() ? command : new Attributed(by, command));
-    }
-
-    /** As {@link Acknowledge}. */
-    public WriteOutcome acknowledge(String alias, @Nullable HostPort server) {
-        return append(new Acknowledge(alias, server));
     }
 
     /** As {@link Command.AbortReparent}. */
@@ -614,7 +557,8 @@ public final class WriteService {
         return appendNow(new RaiseLevel(level));
     }
 
-    private WriteOutcome append(Command command) {
+    /** Appends a command that needs no key prefix, IP addresses or time of this node. */
+    public WriteOutcome append(Command command) {
         return startAppend(command).join();
     }
 

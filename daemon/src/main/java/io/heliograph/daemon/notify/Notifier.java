@@ -2,6 +2,7 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
@@ -163,7 +164,7 @@ public final class Notifier {
             accepted.put(receiver, newest);
             long byAll = Collections.min(accepted.values());
             if (byAll > state.get().notified()) {
-                writes.recordNotified(byAll);
+                writes.append(new Command.RecordNotified(byAll));
             }
         }
     }

@@ -146,7 +146,8 @@ class FormatUpgradeTest {
     private void writeOnEveryNode() {
         awaitLeader();
         for (Node node : running.values()) {
-            assertThat(node.writes.put(new Entry("key/" + written++, ""))).isInstanceOf(WriteOutcome.Committed.class);
+            assertThat(node.writes.append(new Command.PutEntry(new Entry("key/" + written++, ""))))
+                    .isInstanceOf(WriteOutcome.Committed.class);
         }
         await().atMost(TIMEOUT).untilAsserted(() -> assertThat(running.values())
                 .allSatisfy(node -> assertThat(node.machine.state().desired().all())

@@ -317,8 +317,9 @@ class WriteServiceTest {
         assertThat(masters.publish("a", DB2, false, HostPort.parse("other:3306"), 0, "", ""))
                 .isEqualTo(new WriteOutcome.Refused(
                         Reason.UNEXPECTED_MASTER, "the master of 'a' is db1:3306, not other:3306", DB1));
-        assertThat(masters.put(new Entry("mysql/master/a", "x"))).isInstanceOf(WriteOutcome.Refused.class);
-        assertThat(masters.remove("nosuch")).isInstanceOf(WriteOutcome.Refused.class);
+        assertThat(masters.append(new Command.PutEntry(new Entry("mysql/master/a", "x"))))
+                .isInstanceOf(WriteOutcome.Refused.class);
+        assertThat(masters.append(new Command.RemoveCluster("nosuch"))).isInstanceOf(WriteOutcome.Refused.class);
         assertThat(masters.submit("nosuch")).isInstanceOf(WriteOutcome.Refused.class);
     }
 
@@ -414,8 +415,8 @@ class WriteServiceTest {
                         masters.submit("a"),
                         masters.submit("nosuch"),
                         masters.submitAll(),
-                        masters.remove("a"),
-                        masters.put(new Entry("k", "v"))))
+                        masters.append(new Command.RemoveCluster("a")),
+                        masters.append(new Command.PutEntry(new Entry("k", "v")))))
                 .hasOnlyElementsOfType(WriteOutcome.Unavailable.class);
         assertThat(log.appended()).isZero();
     }
@@ -426,8 +427,8 @@ class WriteServiceTest {
         log.loseLeader();
         ExecutorService threads = Executors.newFixedThreadPool(5);
         long started = System.nanoTime();
-        List<CompletableFuture<WriteOutcome>> writes = Stream.generate(
-                        () -> CompletableFuture.supplyAsync(() -> masters.put(new Entry("k", "v")), threads))
+        List<CompletableFuture<WriteOutcome>> writes = Stream.generate(() -> CompletableFuture.supplyAsync(
+                        () -> masters.append(new Command.PutEntry(new Entry("k", "v"))), threads))
                 .limit(5)
                 .toList();
 
@@ -438,12 +439,14 @@ class WriteServiceTest {
 
     @Test
     void when_the_log_rejects_an_append_or_does_not_know_then_the_outcome_says_so() {
-        masters.put(new Entry("k", "1"));
+        masters.append(new Command.PutEntry(new Entry("k", "1")));
         log.respondWith(new CommitOutcome.Unknown("lost touch"));
-        assertThat(masters.put(new Entry("k", "v"))).isEqualTo(new WriteOutcome.Unknown("lost touch"));
+        assertThat(masters.append(new Command.PutEntry(new Entry("k", "v"))))
+                .isEqualTo(new WriteOutcome.Unknown("lost touch"));
         for (CommitOutcome.Reason reason : CommitOutcome.Reason.values()) {
             log.respondWith(new CommitOutcome.Rejected(reason, "no"));
-            assertThat(masters.put(new Entry("k", "v"))).isEqualTo(new WriteOutcome.Unavailable("no"));
+            assertThat(masters.append(new Command.PutEntry(new Entry("k", "v"))))
+                    .isEqualTo(new WriteOutcome.Unavailable("no"));
         }
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.rules.Preflight;
@@ -23,9 +24,7 @@ import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
-import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -33,15 +32,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Paths of the orchestrator-compatible API about clusters, masters and recoveries. The replicas of a cluster are known only if
  * this node monitors its servers.
  */
-public final class OrchestratorClustersApi {
+public record OrchestratorClustersApi(LocalNode node, WriteService writes, WriteHandler handler, Topology topology) {
 
     /** Every pause expires, so orchestrator's unlimited {@code disable-global-recoveries} gets the longest one. */
     private static final Duration LONGEST_PAUSE = Duration.ofDays(30);
@@ -49,22 +46,6 @@ public final class OrchestratorClustersApi {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
-
-    private final Supplier<ReplicatedState> state;
-    private final BooleanSupplier caughtUp;
-    private final WriteService writes;
-    private final WriteHandler handler;
-    private final ReplicatedLog log;
-    private final Topology topology;
-
-    public OrchestratorClustersApi(LocalNode node, WriteService writes, WriteHandler handler, Topology topology) {
-        this.topology = topology;
-        this.state = node.machine()::state;
-        this.caughtUp = node.caughtUp();
-        this.writes = writes;
-        this.handler = handler;
-        this.log = node.log();
-    }
 
     public void addTo(Router router) {
         router.add("GET", "/api/clusters", all(cluster -> TextNode.valueOf(name(cluster))))
@@ -85,10 +66,9 @@ public final class OrchestratorClustersApi {
                 .add("GET", "/api/forget-cluster/{hint}", RouteAccess.WRITE, this::forget)
                 .add("GET", "/api/forget/{host}/{port}", this::forgetServer)
                 .add("GET", "/api/check-global-recoveries", read(request -> {
-                    boolean isPaused = state.get().pausedUntil() > System.currentTimeMillis();
+                    boolean isPaused = node.state().pausedUntil() > System.currentTimeMillis();
                     String word = isPaused ? "disabled" : "enabled";
-                    return OrchestratorResponses.envelope(
-                            200, "OK", "Global recoveries " + word, TextNode.valueOf(word));
+                    return OrchestratorResponses.ok("Global recoveries " + word, TextNode.valueOf(word));
                 }))
                 .add(
                         "GET",
@@ -127,22 +107,22 @@ public final class OrchestratorClustersApi {
      */
     private Router.Handler read(Router.Handler handler) {
         return request -> {
-            log.catchUp(READ_TIMEOUT).handle((index, failure) -> index).join();
-            return caughtUp.getAsBoolean()
+            node.log().catchUp(READ_TIMEOUT).handle((index, failure) -> index).join();
+            return node.caughtUp().getAsBoolean()
                     ? handler.handle(request)
                     : OrchestratorResponses.error("this node has not caught up with a leader since it started");
         };
     }
 
     private Router.Handler all(Function<RegisteredCluster, JsonNode> format) {
-        return read(request -> ApiResponse.list(state.get().clusters().all(), format));
+        return read(request -> ApiResponse.list(node.state().clusters().all(), format));
     }
 
     private Router.Handler one(Function<RegisteredCluster, JsonNode> format) {
-        return read(request -> state.get()
+        return read(request -> node.state()
                 .clusters()
                 .find(request.path("hint"))
-                .map(cluster -> ApiResponse.json(200, format.apply(cluster)))
+                .map(cluster -> ApiResponse.ok(format.apply(cluster)))
                 .orElseGet(() -> OrchestratorResponses.unknownCluster(request.path("hint"))));
     }
 
@@ -176,7 +156,7 @@ public final class OrchestratorClustersApi {
     private ApiResponse recoveries(ApiRequest request) {
         String alias = request.path("alias");
         long skip = (long) PAGE_SIZE * page(request.path("page"));
-        List<MasterChange> all = state.get().history().all();
+        List<MasterChange> all = node.state().history().all();
         ArrayNode list = Json.array();
         for (int i = all.size() - 1; i >= 0 && list.size() < PAGE_SIZE; i--) {
             MasterChange change = all.get(i);
@@ -184,7 +164,7 @@ public final class OrchestratorClustersApi {
                 list.add(recovery(change));
             }
         }
-        return ApiResponse.json(200, list);
+        return ApiResponse.ok(list);
     }
 
     /** The page number, from 0. Text that is not a number means the first page, as in orchestrator. */
@@ -197,7 +177,7 @@ public final class OrchestratorClustersApi {
     }
 
     private ObjectNode recovery(MasterChange change) {
-        String name = state.get()
+        String name = node.state()
                 .clusters()
                 .get(change.alias())
                 .map(OrchestratorClustersApi::name)
@@ -236,8 +216,8 @@ public final class OrchestratorClustersApi {
     private boolean isUnknown(String hint, WriteOutcome outcome) {
         return outcome instanceof WriteOutcome.Refused
                 || (outcome instanceof WriteOutcome.Unavailable
-                        && caughtUp.getAsBoolean()
-                        && state.get().clusters().find(hint).isEmpty());
+                        && node.caughtUp().getAsBoolean()
+                        && node.state().clusters().find(hint).isEmpty());
     }
 
     private static ApiResponse submitted(WriteOutcome outcome) {
@@ -246,7 +226,7 @@ public final class OrchestratorClustersApi {
             committed.entries().forEach(entry -> details.addObject()
                     .put("Key", entry.key())
                     .put("Value", entry.value()));
-            return OrchestratorResponses.envelope(200, "OK", "Submitted " + details.size() + " masters", details);
+            return OrchestratorResponses.ok("Submitted " + details.size() + " masters", details);
         }
         return OrchestratorResponses.notWritten(outcome);
     }
@@ -267,13 +247,8 @@ public final class OrchestratorClustersApi {
 
     private ApiResponse forget(ApiRequest request) {
         String hint = request.path("hint");
-        WriteOutcome outcome = handler.commit(
-                request,
-                () -> writes.remove(state.get()
-                        .clusters()
-                        .find(hint)
-                        .map(RegisteredCluster::alias)
-                        .orElse(hint)));
+        WriteOutcome outcome =
+                handler.commit(request, () -> writes.append(new Command.RemoveCluster(writes.aliasOfHint(hint))));
         return written(outcome, hint, "Cluster forgotten: " + hint);
     }
 
@@ -282,7 +257,7 @@ public final class OrchestratorClustersApi {
         String hint = request.path("hint").isEmpty()
                 ? request.path("host") + ":" + request.path("port")
                 : request.path("hint");
-        Optional<RegisteredCluster> found = state.get().clusters().find(hint);
+        Optional<RegisteredCluster> found = node.state().clusters().find(hint);
         if (found.isEmpty()) {
             return OrchestratorResponses.unknownCluster(hint);
         }
@@ -305,16 +280,14 @@ public final class OrchestratorClustersApi {
             return OrchestratorResponses.notWritten(begun);
         }
         Reparent reparent = ReparentApi.awaitPromotion(
-                        state, alias, committed.revision().index())
+                        node, alias, committed.revision().index())
                 .join();
         return reparent == null || !ReparentApi.isPromoted(reparent)
                 ? OrchestratorResponses.error(
                         reparent != null && reparent.to().equals(reparent.from())
                                 ? reparent.reason()
                                 : "the switchover has not completed; see heliograph cluster show " + alias)
-                : OrchestratorResponses.envelope(
-                        200,
-                        "OK",
+                : OrchestratorResponses.ok(
                         "graceful-master-takeover: successor promoted",
                         Json.object().set("SuccessorKey", OrchestratorInstancesApi.key(reparent.to())));
     }
@@ -338,8 +311,9 @@ public final class OrchestratorClustersApi {
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
-        List<String> clusters = state.get().clusters().monitored().stream()
-                .filter(cluster -> cluster.monitoring().orElseThrow().servers().contains(server))
+        List<String> clusters = node.state()
+                .clusters()
+                .monitoring(server)
                 .map(RegisteredCluster::alias)
                 .toList();
         if (time == null || clusters.isEmpty()) {
@@ -359,7 +333,7 @@ public final class OrchestratorClustersApi {
     /** Always an error: hooks forget the dead master after a failover, possibly before the new one is published. */
     private ApiResponse forgetServer(ApiRequest request) {
         String server = request.path("host") + ":" + request.path("port");
-        return OrchestratorResponses.error(state.get()
+        return OrchestratorResponses.error(node.state()
                 .clusters()
                 .find(server)
                 .map(cluster -> server + " is the master of " + cluster.alias()
@@ -373,7 +347,7 @@ public final class OrchestratorClustersApi {
 
     private static ApiResponse written(WriteOutcome outcome, JsonNode details, String message) {
         if (outcome instanceof WriteOutcome.Committed) {
-            return OrchestratorResponses.envelope(200, "OK", message, details);
+            return OrchestratorResponses.ok(message, details);
         }
         if (outcome instanceof WriteOutcome.Refused refused) {
             return refused.reason() == CommandResult.Reason.UNKNOWN_CLUSTER

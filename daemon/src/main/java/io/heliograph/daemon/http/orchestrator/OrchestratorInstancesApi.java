@@ -17,7 +17,6 @@ import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,14 +25,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The database servers under {@code /api}, for monitoring tools and scripts written for orchestrator. Each node responds from its
  * own probes.
  */
-public final class OrchestratorInstancesApi {
+public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
 
     /** orchestrator's analysis code for each condition of a master. */
     private static final Map<Condition, String> ANALYSES = Map.of(
@@ -52,14 +51,6 @@ public final class OrchestratorInstancesApi {
             Condition.REPLICA_LAGGING, "replication_lag",
             Condition.ERRANT_TRANSACTIONS, "errant_gtid");
 
-    private final Supplier<ReplicatedState> state;
-    private final Topology topology;
-
-    public OrchestratorInstancesApi(LocalNode node, Topology topology) {
-        this.state = node.machine()::state;
-        this.topology = topology;
-    }
-
     public void addTo(Router router) {
         router.add("GET", "/api/all-instances", request -> list((server, instance) -> true))
                 .add("GET", "/api/search", request -> search(request.query("s").orElse("")))
@@ -70,8 +61,8 @@ public final class OrchestratorInstancesApi {
                         "/api/problems/{hint}",
                         request -> one(
                                 request,
-                                cluster -> ApiResponse.json(
-                                        200, instances(cluster, (server, instance) -> hasProblem(instance)))))
+                                cluster ->
+                                        ApiResponse.ok(instances(cluster, (server, instance) -> hasProblem(instance)))))
                 .add(
                         "GET",
                         "/api/downtimed",
@@ -84,18 +75,14 @@ public final class OrchestratorInstancesApi {
                 .add("GET", "/api/topology/{hint}", request -> one(request, this::draw));
     }
 
-    private interface OfCluster {
-        ApiResponse respond(RegisteredCluster cluster);
-    }
-
-    private ApiResponse one(ApiRequest request, OfCluster response) {
+    private ApiResponse one(ApiRequest request, Function<RegisteredCluster, ApiResponse> response) {
         String hint = request.path("hint");
-        return clusterOf(hint).map(response::respond).orElseGet(() -> OrchestratorResponses.unknownCluster(hint));
+        return clusterOf(hint).map(response).orElseGet(() -> OrchestratorResponses.unknownCluster(hint));
     }
 
     /** By alias, master, or any monitored server. */
     private Optional<RegisteredCluster> clusterOf(String hint) {
-        return state.get().clusters().find(hint).or(() -> state.get().clusters().monitored().stream()
+        return node.state().clusters().find(hint).or(() -> node.state().clusters().monitored().stream()
                 .filter(cluster -> cluster.monitoring().orElseThrow().servers().stream()
                         .anyMatch(server -> server.toString().equals(hint)))
                 .findFirst());
@@ -103,8 +90,8 @@ public final class OrchestratorInstancesApi {
 
     private ApiResponse list(BiPredicate<HostPort, ObjectNode> filter) {
         ArrayNode all = Json.array();
-        state.get().clusters().all().forEach(cluster -> all.addAll(instances(cluster, filter)));
-        return ApiResponse.json(200, all);
+        node.state().clusters().all().forEach(cluster -> all.addAll(instances(cluster, filter)));
+        return ApiResponse.ok(all);
     }
 
     private ApiResponse search(String text) {
@@ -134,7 +121,7 @@ public final class OrchestratorInstancesApi {
         return clusterOf(name)
                 .flatMap(cluster -> servers(cluster, topology).entrySet().stream()
                         .filter(each -> each.getKey().toString().equals(name))
-                        .map(each -> ApiResponse.json(200, each.getValue()))
+                        .map(each -> ApiResponse.ok(each.getValue()))
                         .findFirst())
                 .orElseGet(() -> OrchestratorResponses.error("Cannot read instance: " + name));
     }
@@ -142,17 +129,14 @@ public final class OrchestratorInstancesApi {
     private ApiResponse replicas(ApiRequest request) {
         String name = request.path("host") + ":" + request.path("port");
         return clusterOf(name)
-                .map(cluster -> ApiResponse.json(
-                        200,
-                        instances(
-                                cluster,
-                                (server, instance) -> name.equals(instance.path("MasterKey")
-                                                .path("Hostname")
-                                                .asText() + ":"
-                                        + instance.path("MasterKey")
-                                                .path("Port")
-                                                .asText()))))
+                .map(cluster ->
+                        ApiResponse.ok(instances(cluster, (server, instance) -> name.equals(sourceOf(instance)))))
                 .orElseGet(() -> OrchestratorResponses.error("Cannot read instance: " + name));
+    }
+
+    private static String sourceOf(ObjectNode instance) {
+        return instance.at("/MasterKey/Hostname").asText() + ":"
+                + instance.at("/MasterKey/Port").asText();
     }
 
     /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
@@ -231,7 +215,7 @@ public final class OrchestratorInstancesApi {
      */
     private ApiResponse analysis(String hint) {
         ArrayNode list = Json.array();
-        for (RegisteredCluster cluster : state.get().clusters().monitored()) {
+        for (RegisteredCluster cluster : node.state().clusters().monitored()) {
             ClusterStatus status = topology.status(cluster.alias()).orElse(null);
             String analysis = status == null ? null : ANALYSES.get(status.condition());
             boolean isWanted =
@@ -256,7 +240,7 @@ public final class OrchestratorInstancesApi {
                             cluster.monitoring().orElseThrow().servers().size() - 1)
                     .putArray("StructureAnalysis");
         }
-        return OrchestratorResponses.envelope(200, "OK", "Analysis", list);
+        return OrchestratorResponses.ok("Analysis", list);
     }
 
     /** One line for each server, below its source. */
@@ -264,9 +248,7 @@ public final class OrchestratorInstancesApi {
         StringBuilder text = new StringBuilder();
         Map<HostPort, ObjectNode> servers = servers(cluster, topology);
         draw(cluster.master().address(), "", servers, new ArrayList<>(), text);
-        return OrchestratorResponses.envelope(
-                200,
-                "OK",
+        return OrchestratorResponses.ok(
                 "Topology for cluster " + cluster.master().address(),
                 TextNode.valueOf(text.toString().stripTrailing()));
     }
@@ -283,15 +265,10 @@ public final class OrchestratorInstancesApi {
         }
         drawn.add(server);
         String problem = instance.path("Problems").path(0).asText("ok");
-        text.append(indent)
-                .append(server)
-                .append(" [")
-                .append(instance.path("SecondsBehindMaster").path("Int64").asInt())
-                .append("s,")
-                .append(problem)
-                .append(',')
-                .append(instance.path("Version").asText("unknown"))
-                .append(instance.path("ReadOnly").asBoolean() ? ",ro]\n" : ",rw]\n");
+        text.append(indent + server + " ["
+                + instance.at("/SecondsBehindMaster/Int64").asInt() + "s," + problem + ","
+                + instance.path("Version").asText("unknown")
+                + (instance.path("ReadOnly").asBoolean() ? ",ro]\n" : ",rw]\n"));
         servers.forEach((other, each) -> {
             if (each.path("MasterKey").equals(key(server))) {
                 draw(other, indent.isEmpty() ? "+ " : "  " + indent, servers, drawn, text);

@@ -84,7 +84,7 @@ public final class OrchestratorRaftApi {
                 .add("GET", "/api/raft-leader", request -> OrchestratorResponses.bare(200, leaderAddress()))
                 .add("GET", "/api/raft-state", request -> OrchestratorResponses.bare(200, state()))
                 .add("GET", "/api/raft-status", request -> raftStatus())
-                .add("GET", "/api/raft-peers", request -> ApiResponse.json(200, raftAddresses(log.members())))
+                .add("GET", "/api/raft-peers", request -> ApiResponse.ok(raftAddresses(log.members())))
                 .add("GET", "/api/raft-snapshot", RouteAccess.WRITE, request -> takeSnapshot())
                 .add("GET", "/api/raft-yield/{node}", RouteAccess.WRITE, this::transferLeadership)
                 .add("GET", "/api/raft-yield-hint/{hint}", RouteAccess.WRITE, this::transferLeadershipByHint)
@@ -115,21 +115,17 @@ public final class OrchestratorRaftApi {
 
     /** Succeeds on every node that can reach the leader. */
     private ApiResponse routedLeaderCheck() {
-        if (isLeader()) {
-            return OrchestratorResponses.bare(200, "OK");
-        }
-        return log.catchUp(LEADER_CHECK_TIMEOUT)
-                .handle((index, failure) -> failure == null
-                        ? OrchestratorResponses.bare(200, "OK")
-                        : OrchestratorResponses.bare(404, "Not leader"))
-                .join();
+        boolean reachesLeader = isLeader()
+                || log.catchUp(LEADER_CHECK_TIMEOUT)
+                        .handle((index, failure) -> failure == null)
+                        .join();
+        return reachesLeader ? OrchestratorResponses.bare(200, "OK") : OrchestratorResponses.bare(404, "Not leader");
     }
 
     private CompletableFuture<ApiResponse> nodeHealth(boolean healthy) {
         return reachableMembers()
                 .thenApply(responding -> healthy
-                        ? OrchestratorResponses.envelope(
-                                200, "OK", "Application node is healthy", healthDetails(responding))
+                        ? OrchestratorResponses.ok("Application node is healthy", healthDetails(responding))
                         : OrchestratorResponses.envelope(
                                 500,
                                 "ERROR",
@@ -208,19 +204,15 @@ public final class OrchestratorRaftApi {
     private ApiResponse raftStatus() {
         boolean healthy = log.status().hasQuorum();
         String leader = leaderAddress();
-        return ApiResponse.json(
-                200,
-                Json.object()
-                        .put("RaftBind", configuration.raft().listen())
-                        .put(
-                                "RaftAdvertise",
-                                log.member(self).map(GroupMember::raft).orElse(""))
-                        .put("State", state())
-                        .put("Healthy", healthy)
-                        .put("IsPartOfQuorum", healthy)
-                        .put("Leader", leader)
-                        .put("LeaderURI", member(leader).map(GroupMember::http).orElse(""))
-                        .set("Peers", raftAddresses(log.members())));
+        return ApiResponse.ok(Json.object()
+                .put("RaftBind", configuration.raft().listen())
+                .put("RaftAdvertise", log.member(self).map(GroupMember::raft).orElse(""))
+                .put("State", state())
+                .put("Healthy", healthy)
+                .put("IsPartOfQuorum", healthy)
+                .put("Leader", leader)
+                .put("LeaderURI", member(leader).map(GroupMember::http).orElse(""))
+                .set("Peers", raftAddresses(log.members())));
     }
 
     /**
@@ -275,7 +267,7 @@ public final class OrchestratorRaftApi {
             log.transferLeadership(member.get().id(), TRANSFER_TIMEOUT)
                     .orTimeout(TRANSFER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
-            return OrchestratorResponses.envelope(200, "OK", message, details);
+            return OrchestratorResponses.ok(message, details);
         } catch (RuntimeException e) {
             return OrchestratorResponses.error("Cannot yield to " + name + ": " + e.getMessage());
         }

@@ -41,7 +41,7 @@ public final class ApiRequest {
         try {
             this.query = Request.extractQueryParameters(request);
         } catch (RuntimeException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "cannot decode the query: " + e.getMessage());
+            throw HttpProblem.badRequest("cannot decode the query: " + e.getMessage());
         }
     }
 
@@ -52,10 +52,6 @@ public final class ApiRequest {
      */
     public ApiResponse largeResponse(Supplier<ApiResponse> builder) {
         return largeResponses.build(builder);
-    }
-
-    public String method() {
-        return request.getMethod();
     }
 
     /** Path and query, encoded as received. */
@@ -79,8 +75,7 @@ public final class ApiRequest {
     void checkQueryNames(Set<String> known) {
         for (String name : query.getNames()) {
             if (!known.contains(name)) {
-                throw new HttpProblem(
-                        ProblemKind.BAD_REQUEST, "unknown parameter '" + name + "'; known are " + new TreeSet<>(known));
+                throw HttpProblem.badRequest("unknown parameter '" + name + "'; known are " + new TreeSet<>(known));
             }
         }
     }
@@ -125,7 +120,7 @@ public final class ApiRequest {
                     .decode(ByteBuffer.wrap(body))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the body is not UTF-8");
+            throw HttpProblem.badRequest("the body is not UTF-8");
         }
     }
 }

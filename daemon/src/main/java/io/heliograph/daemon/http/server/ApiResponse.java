@@ -63,6 +63,11 @@ public record ApiResponse(
         return new ApiResponse(200, JSON, "", Map.of(), parts);
     }
 
+    /** A JSON response with the status 200. */
+    public static ApiResponse ok(JsonNode body) {
+        return json(200, body);
+    }
+
     public static ApiResponse json(int status, JsonNode body) {
         return new ApiResponse(status, JSON, body.toString());
     }

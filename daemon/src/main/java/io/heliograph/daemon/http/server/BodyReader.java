@@ -88,7 +88,7 @@ final class BodyReader {
                     return;
                 }
                 if (Content.Chunk.isFailure(chunk)) {
-                    completed.completeExceptionally(new HttpProblem(ProblemKind.BAD_REQUEST, "the body ended early"));
+                    completed.completeExceptionally(HttpProblem.badRequest("the body ended early"));
                     return;
                 }
                 add(chunk);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Ends a request with a problem response. */
@@ -43,6 +44,16 @@ public final class HttpProblem extends RuntimeException {
         this.headers = headers;
     }
 
+    /** A {@link ProblemKind#BAD_REQUEST}. */
+    public static HttpProblem badRequest(String detail) {
+        return new HttpProblem(ProblemKind.BAD_REQUEST, detail);
+    }
+
+    /** A {@link ProblemKind#CONFLICT}. */
+    public static HttpProblem conflict(String detail) {
+        return new HttpProblem(ProblemKind.CONFLICT, detail);
+    }
+
     /** Unwraps the exception that a future adds. */
     public static Throwable causeOf(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -66,8 +77,16 @@ public final class HttpProblem extends RuntimeException {
         try {
             return value.get();
         } catch (IllegalArgumentException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, prefix + e.getMessage());
+            throw badRequest(prefix + e.getMessage());
         }
+    }
+
+    /** As {@link #valid}, for a check that returns nothing. Returns the text. */
+    public static String checked(String prefix, String text, Consumer<String> check) {
+        return valid(prefix, () -> {
+            check.accept(text);
+            return text;
+        });
     }
 
     ApiResponse response() {

@@ -67,23 +67,19 @@ public final class Json {
         try {
             node = parse(text);
         } catch (JsonProcessingException e) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
-                    "the body is not JSON: " + withoutSource(e.getOriginalMessage()) + " at line "
-                            + Optional.ofNullable(e.getLocation())
-                                    .map(at -> at.getLineNr())
-                                    .orElse(0));
+            throw HttpProblem.badRequest("the body is not JSON: " + withoutSource(e.getOriginalMessage()) + " at line "
+                    + Optional.ofNullable(e.getLocation())
+                            .map(at -> at.getLineNr())
+                            .orElse(0));
         }
         if (!(node instanceof ObjectNode object)) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the body should be a JSON object with " + fields);
+            throw HttpProblem.badRequest("the body should be a JSON object with " + fields);
         }
         TreeSet<String> unknown = new TreeSet<>();
         object.fieldNames().forEachRemaining(unknown::add);
         fields.forEach(unknown::remove);
         if (!unknown.isEmpty()) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
-                    "the body has an unknown field " + unknown.first() + "; known are " + fields);
+            throw HttpProblem.badRequest("the body has an unknown field " + unknown.first() + "; known are " + fields);
         }
         return object;
     }
@@ -106,7 +102,7 @@ public final class Json {
             return Optional.empty();
         }
         if (!value.isTextual()) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be text");
+            throw HttpProblem.badRequest("the field " + field + " should be text");
         }
         return Optional.of(value.textValue());
     }
@@ -121,7 +117,7 @@ public final class Json {
         List<String> texts = new ArrayList<>();
         value.forEach(each -> texts.add(each.asText()));
         if (!value.isMissingNode() && (!value.isArray() || texts.isEmpty())) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be a list with values");
+            throw HttpProblem.badRequest("the field " + field + " should be a list with values");
         }
         return texts;
     }
@@ -134,7 +130,7 @@ public final class Json {
     public static boolean flag(ObjectNode body, String field) {
         JsonNode value = body.path(field);
         if (!value.isMissingNode() && !value.isBoolean()) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " should be true or false");
+            throw HttpProblem.badRequest("the field " + field + " should be true or false");
         }
         return value.asBoolean();
     }
@@ -143,7 +139,6 @@ public final class Json {
      * @throws HttpProblem 400 when the field is absent or not text
      */
     public static String requiredText(ObjectNode body, String field) {
-        return text(body, field)
-                .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " is missing"));
+        return text(body, field).orElseThrow(() -> HttpProblem.badRequest("the field " + field + " is missing"));
     }
 }

@@ -21,6 +21,10 @@ public final class OrchestratorResponses {
                 status, Json.object().put("Code", code).put("Message", message).set("Details", details));
     }
 
+    public static ApiResponse ok(String message, JsonNode details) {
+        return envelope(200, "OK", message, details);
+    }
+
     public static ApiResponse error(String message) {
         return envelope(500, "ERROR", message, NullNode.getInstance());
     }

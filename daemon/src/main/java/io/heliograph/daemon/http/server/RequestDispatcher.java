@@ -175,7 +175,7 @@ public final class RequestDispatcher extends Handler.Abstract {
                 segments.add(URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8));
             }
         } catch (RuntimeException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "cannot decode the path");
+            throw HttpProblem.badRequest("cannot decode the path");
         }
         if (segments.size() > 1 && segments.get(segments.size() - 1).isEmpty()) {
             segments.remove(segments.size() - 1);

@@ -46,12 +46,11 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
         Reparent reparent = after.reparentOrNull();
         if (committed.changed() && reparent != null) {
             // a switchover rolls back
-            ReparentApi.awaitPromotion(node.machine()::state, alias, reparent.id())
-                    .join();
+            ReparentApi.awaitPromotion(node, alias, reparent.id()).join();
         }
         RegisteredCluster cluster = node.cluster(alias);
         Map<HostPort, ProbeResult> probes = probe(cluster);
-        boolean isBlank = node.machine().state().isBlank(cluster);
+        boolean isBlank = node.state().isBlank(cluster);
         long cooldownUntil = after.restrictions().cooldownUntil();
         ObjectNode json = Json.object()
                 .put("alias", alias)
@@ -62,7 +61,7 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
                 .put("cooldownUntil", ClusterJson.deadline(cooldownUntil))
                 .put("nextStep", nextStep(cluster, isBlank, probes))
                 .set("servers", TopologyApi.probed(probes));
-        return ApiResponse.json(200, ClusterJson.addOperation(cluster, json));
+        return ApiResponse.ok(ClusterJson.addOperation(cluster, json));
     }
 
     /** Empty if this node has no login. */

@@ -41,7 +41,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
         addState(cluster, json);
         node.addAge(json);
         ArrayNode entries = json.putArray("entries");
-        node.machine().state().desired().get(cluster.head()).ifPresent(set -> set.entries()
+        node.state().desired().get(cluster.head()).ifPresent(set -> set.entries()
                 .forEach(entry -> entries.add(WriteHandler.entry(entry))));
         ObjectNode stores = json.putObject("delivered").putObject(node.id());
         node.delivery().delivered(Map.of(cluster.head(), cluster.revision())).forEach(stores::put);
@@ -50,7 +50,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
 
     /** Adds {@code blank} and, for a monitored cluster, its condition and settings. */
     void addState(RegisteredCluster cluster, ObjectNode json) {
-        boolean isBlank = node.machine().state().isBlank(cluster);
+        boolean isBlank = node.state().isBlank(cluster);
         json.put("blank", isBlank);
         topology.status(cluster.alias()).ifPresent(status -> {
             json.put("condition", status.condition().text());
@@ -64,10 +64,11 @@ public record ClusterJson(LocalNode node, Topology topology) {
         if (isBlank) {
             json.put("severity", Condition.Severity.CRITICAL.text());
         }
-        cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(settings, cluster.restrictions())));
+        cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(cluster, settings)));
     }
 
-    private ObjectNode monitoring(ClusterSettings settings, FailoverRestrictions restrictions) {
+    private ObjectNode monitoring(RegisteredCluster cluster, ClusterSettings settings) {
+        FailoverRestrictions restrictions = cluster.restrictions();
         FailoverPolicy policy = settings.policy();
         Placement placement = settings.placement();
         ObjectNode json = Json.object().put("kind", settings.kind().name().toLowerCase(Locale.ROOT));
@@ -84,9 +85,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
         json.set("prefer", addresses(placement.preferred()));
         json.put("sameDcOnly", placement.isSameDcOnly());
         json.put("cooldownUntil", deadline(restrictions.cooldownUntil()));
-        json.put(
-                "pausedUntil",
-                deadline(Math.max(node.machine().state().pausedUntil(), restrictions.pausedUntil(null))));
+        json.put("pausedUntil", deadline(node.state().pausedUntil(cluster)));
         ArrayNode maintenance = json.putArray("maintenance");
         for (FailoverRestrictions.Pause pause : restrictions.pauses()) {
             String until = deadline(pause.until());
@@ -169,8 +168,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
 
     /** Adds the field {@code cluster}, the state after the write, to the response of a successful write. */
     ApiResponse withCluster(ApiResponse written, String alias) {
-        return node.machine()
-                .state()
+        return node.state()
                 .clusters()
                 .get(alias)
                 .map(cluster -> with(

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -23,21 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/clusters} and {@code /v1/submit}: lists and removes clusters, and publishes their masters. */
-public final class ClustersApi {
-
-    private final LocalNode node;
-    private final WriteService service;
-    private final WriteHandler writes;
-    private final ClusterJson json;
-    private final PublishCheck publishCheck;
-
-    public ClustersApi(LocalNode node, WriteService service, WriteHandler writes, Topology topology) {
-        this.node = node;
-        this.service = service;
-        this.writes = writes;
-        this.json = new ClusterJson(node, topology);
-        this.publishCheck = new PublishCheck(node, topology, service);
-    }
+public record ClustersApi(
+        LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, PublishCheck publishCheck) {
 
     public void addTo(Router router) {
         router.add("GET", "/v1/clusters", node.read(request -> ApiResponse.list(clusters(request), json::of)))
@@ -54,20 +40,20 @@ public final class ClustersApi {
 
     private ApiResponse get(ApiRequest request) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
-        return ApiResponse.json(200, ClusterJson.addOperation(cluster, json.of(cluster)));
+        return ApiResponse.ok(ClusterJson.addOperation(cluster, json.of(cluster)));
     }
 
     private Collection<RegisteredCluster> clusters(ApiRequest request) {
         return request.query("server")
                 .map(text -> Fields.address("server", text))
-                .<Collection<RegisteredCluster>>map(server ->
-                        node.machine().state().clusters().monitoring(server).toList())
-                .orElse(node.machine().state().clusters().all());
+                .<Collection<RegisteredCluster>>map(
+                        server -> node.state().clusters().monitoring(server).toList())
+                .orElse(node.state().clusters().all());
     }
 
     /** Rejects a new cluster if the state is at its size limit. Changes of registered clusters are never rejected. */
     static void checkSpace(LocalNode node, String alias) {
-        if (node.machine().state().clusters().find(alias).isEmpty()) {
+        if (node.state().clusters().find(alias).isEmpty()) {
             EntriesApi.checkSpace(node, alias.length());
         }
     }
@@ -77,11 +63,10 @@ public final class ClustersApi {
      * @throws HttpProblem 404 for an unknown cluster, 409 if the cluster or the server is not monitored
      */
     static void requireMonitored(LocalNode node, String alias, @Nullable HostPort server) {
-        Monitoring monitoring = node.cluster(alias)
-                .monitoring()
-                .orElseThrow(() -> new HttpProblem(ProblemKind.CONFLICT, notMonitored(alias)));
+        Monitoring monitoring =
+                node.cluster(alias).monitoring().orElseThrow(() -> HttpProblem.conflict(notMonitored(alias)));
         if (server != null && !monitoring.servers().contains(server)) {
-            throw new HttpProblem(ProblemKind.CONFLICT, server + " is not a monitored server of " + alias);
+            throw HttpProblem.conflict(server + " is not a monitored server of " + alias);
         }
     }
 
@@ -115,10 +100,7 @@ public final class ClustersApi {
     private CompletableFuture<ApiResponse> rename(ApiRequest request) {
         String alias = Fields.alias(request);
         String to = Json.requiredText(Json.body(request.body(), List.of("alias")), "alias");
-        HttpProblem.valid("the field alias: ", () -> {
-            Command.checkAlias(to);
-            return to;
-        });
+        HttpProblem.checked("the field alias: ", to, Command::checkAlias);
         // the router has checked only the current alias against the clusters of the token
         Caller caller = request.caller();
         if (!caller.mayChange(to)) {
@@ -133,10 +115,9 @@ public final class ClustersApi {
         String alias = Fields.alias(request);
         String deleteKeys = request.query("deleteKeys").orElse("false");
         return switch (deleteKeys) {
-            case "true" -> writes.write(request, () -> service.delete(alias));
-            case "false" -> writes.write(request, () -> service.remove(alias));
-            default -> throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
+            case "true" -> writes.write(request, () -> service.append(new Command.DeleteCluster(alias)));
+            case "false" -> writes.write(request, () -> service.append(new Command.RemoveCluster(alias)));
+            default -> throw HttpProblem.badRequest(
                     "the parameter deleteKeys must be true or false, not '" + deleteKeys + "'");
         };
     }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -62,19 +63,21 @@ public final class EntriesApi {
 
     private ApiResponse desiredEntries(String prefix) {
         List<StoredEntry> entries = new ArrayList<>();
-        for (WriteSet set : node.machine().state().desired().below(prefix)) {
+        for (WriteSet set : node.state().desired().below(prefix)) {
             for (Entry entry : set.entries()) {
                 if (DesiredState.isBelow(entry.key(), prefix)) {
                     entries.add(new StoredEntry(entry.key(), entry.value(), set.revision()));
                 }
             }
         }
-        return ApiResponse.list(
-                entries,
-                entry -> node.addAge(Json.object()
-                        .put("key", entry.key())
-                        .put("value", entry.value())
-                        .put("revision", entry.revision().value())));
+        return ApiResponse.list(entries, entry -> node.addAge(json(entry)));
+    }
+
+    private static ObjectNode json(StoredEntry entry) {
+        return Json.object()
+                .put("key", entry.key())
+                .put("value", entry.value())
+                .put("revision", entry.revision().value());
     }
 
     /** Other applications use the same store. Only an administrator sees their keys. */
@@ -91,13 +94,10 @@ public final class EntriesApi {
             ArrayNode list = Json.array();
             for (StoredEntry entry : adapter.read(prefix)) {
                 if (all || isOwn(store, entry.key())) {
-                    list.addObject()
-                            .put("key", entry.key())
-                            .put("value", entry.value())
-                            .put("revision", entry.revision().value());
+                    list.add(json(entry));
                 }
             }
-            return ApiResponse.json(200, list);
+            return ApiResponse.ok(list);
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         } finally {
@@ -107,14 +107,12 @@ public final class EntriesApi {
 
     private boolean isOwn(String store, String key) {
         String prefix = node.configuration().kv().masterPrefix();
-        return node.machine().state().desired().owning(key).isPresent()
-                || node.delivery().isForMasters(store, key, prefix);
+        return node.state().desired().owning(key).isPresent() || node.delivery().isForMasters(store, key, prefix);
     }
 
     private ApiResponse getEntry(ApiRequest request) {
         String key = request.path("key");
-        return node.machine()
-                .state()
+        return node.state()
                 .desired()
                 .owning(key)
                 .flatMap(set -> set.entries().stream()
@@ -122,7 +120,7 @@ public final class EntriesApi {
                         .findFirst()
                         .map(entry -> node.addAge(WriteHandler.entry(entry)
                                 .put("revision", set.revision().value()))))
-                .map(body -> ApiResponse.json(200, body))
+                .map(body -> ApiResponse.ok(body))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.UNKNOWN_KEY, "there is no key '" + key + "'"));
     }
 
@@ -137,7 +135,7 @@ public final class EntriesApi {
                     "kv.entry-prefixes of node " + node.id() + " does not allow the key '" + key + "'");
         }
         checkSpace(node, entry.key().length() + entry.value().length());
-        return writes.write(request, () -> service.put(entry));
+        return writes.write(request, () -> service.append(new Command.PutEntry(entry)));
     }
 
     /**
@@ -146,7 +144,7 @@ public final class EntriesApi {
      */
     static void checkSpace(LocalNode node, int characters) {
         long max = Runtime.getRuntime().maxMemory() / MEMORY_PARTS;
-        long used = node.machine().state().desired().characters();
+        long used = node.state().desired().characters();
         if (used + characters > max) {
             throw new HttpProblem(
                     ProblemKind.FULL,
@@ -155,11 +153,7 @@ public final class EntriesApi {
     }
 
     private CompletableFuture<ApiResponse> deleteEntry(ApiRequest request) {
-        String key = request.path("key");
-        HttpProblem.valid("", () -> {
-            Limits.checkKey(key);
-            return key;
-        });
-        return writes.write(request, () -> service.deleteEntry(key));
+        String key = HttpProblem.checked("", request.path("key"), Limits::checkKey);
+        return writes.write(request, () -> service.append(new Command.DeleteEntry(key)));
     }
 }

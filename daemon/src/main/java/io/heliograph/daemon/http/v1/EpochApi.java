@@ -24,21 +24,9 @@ import java.util.Map;
  * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it above a
  * store's epoch ends the fencing by revisions of an earlier group. {@code /v1/stores/{store}/adopt}: takes ownership of a store of another group.
  */
-public final class EpochApi {
+public record EpochApi(LocalNode node, StoreEpochs epochs, WriteService service, WriteHandler writes) {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
-
-    private final LocalNode node;
-    private final StoreEpochs epochs;
-    private final WriteService service;
-    private final WriteHandler writes;
-
-    public EpochApi(LocalNode node, StoreEpochs epochs, WriteService service, WriteHandler writes) {
-        this.node = node;
-        this.epochs = epochs;
-        this.service = service;
-        this.writes = writes;
-    }
 
     public void addTo(Router router) {
         router.add("GET", "/v1/epoch", this::show)
@@ -53,11 +41,9 @@ public final class EpochApi {
             if (!node.delivery().adopt(store)) {
                 throw new HttpProblem(ProblemKind.UNKNOWN_STORE, "this node has no store '" + store + "'");
             }
-            return ApiResponse.json(
-                    200,
-                    Json.object()
-                            .put("store", store)
-                            .put("owner", node.configuration().group()));
+            return ApiResponse.ok(Json.object()
+                    .put("store", store)
+                    .put("owner", node.configuration().group()));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         }
@@ -68,10 +54,10 @@ public final class EpochApi {
         Duration timeout = request.query("timeout").map(WaitOptions::timeout).orElse(DEFAULT_TIMEOUT);
         ObjectNode body = Json.object()
                 .put("group", node.configuration().group())
-                .put("epoch", node.machine().state().epoch());
+                .put("epoch", node.state().epoch());
         if (request.query("everywhere").filter("true"::equals).isEmpty()) {
             body.set("stores", json(epochs.read(timeout)));
-            return ApiResponse.json(200, body);
+            return ApiResponse.ok(body);
         }
         ObjectNode elsewhere = Json.object();
         epochs.readAll(timeout).join().forEach((member, stores) -> {
@@ -79,11 +65,11 @@ public final class EpochApi {
             stores.ifPresentOrElse(
                     known -> json.set("stores", json(known)), () -> json.put("problem", "no response in time"));
         });
-        return ApiResponse.json(200, body.set("elsewhere", elsewhere));
+        return ApiResponse.ok(body.set("elsewhere", elsewhere));
     }
 
     private ObjectNode json(Map<String, StoreEpochs.StoreEpoch> epochsByStore) {
-        long epoch = node.machine().state().epoch();
+        long epoch = node.state().epoch();
         ObjectNode stores = Json.object();
         epochsByStore.forEach((name, store) -> stores.putObject(name)
                 .put("epoch", store.epoch())
@@ -100,9 +86,7 @@ public final class EpochApi {
                 || !atLeast.canConvertToLong()
                 || atLeast.asLong() < 1
                 || atLeast.asLong() > Revision.MAX_EPOCH) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
-                    "the field atLeast must be a whole number from 1 to " + Revision.MAX_EPOCH);
+            throw HttpProblem.badRequest("the field atLeast must be a whole number from 1 to " + Revision.MAX_EPOCH);
         }
         return writes.render(writes.commit(request, () -> service.raiseEpoch(atLeast.asLong())));
     }

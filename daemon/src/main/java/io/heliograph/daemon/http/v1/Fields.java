@@ -7,7 +7,6 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,11 +20,7 @@ final class Fields {
 
     /** The alias in the path, which need not be registered. */
     static String alias(ApiRequest request) {
-        String alias = request.path("alias");
-        return HttpProblem.valid("", () -> {
-            Command.checkAlias(alias);
-            return alias;
-        });
+        return HttpProblem.checked("", request.path("alias"), Command::checkAlias);
     }
 
     static HostPort address(String field, String text) {
@@ -84,6 +79,6 @@ final class Fields {
 
     /** The command line replaces "the field NAME" by the option that the user typed. */
     static HttpProblem invalid(String field, String problem) {
-        return new HttpProblem(ProblemKind.BAD_REQUEST, "the field " + field + " " + problem);
+        return HttpProblem.badRequest("the field " + field + " " + problem);
     }
 }

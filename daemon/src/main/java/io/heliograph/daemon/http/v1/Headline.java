@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /**
  * A one-line summary of the most severe current problem. The web page, {@code heliograph status} and its monitoring check all show it.
@@ -229,7 +228,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     note.isEmpty() ? "it delivers masters when it has caught up with the leader" : note,
                     ""));
         } else {
-            StreamSupport.stream(node.path("stores").spliterator(), false)
+            node.path("stores")
                     .forEach(store -> add(id + "/" + store.path("name").asText(), store, problems));
         }
         node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));

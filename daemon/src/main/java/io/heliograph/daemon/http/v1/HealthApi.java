@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.v1;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -17,18 +16,10 @@ import java.time.Duration;
  * Health checks and metrics of this node, and the check for proxies whether a server is the master. A store that is down does
  * not make the node unhealthy.
  */
-public final class HealthApi {
+public record HealthApi(LocalNode node, Metrics metrics) {
 
     /** A node counts as isolated after this many election timeouts without a quorum. */
     private static final int ELECTIONS = 10;
-
-    private final LocalNode node;
-    private final Metrics metrics;
-
-    public HealthApi(LocalNode node, Metrics metrics) {
-        this.node = node;
-        this.metrics = metrics;
-    }
 
     public void addTo(Router router) {
         router.add("GET", "/health/live", RouteAccess.OPEN, request -> ApiResponse.text(200, "live\n"))
@@ -52,19 +43,14 @@ public final class HealthApi {
 
     /** 200 for the cluster's master, 409 for another server. A node that may be outdated responds with 503, and changes nothing. */
     private ApiResponse master(ApiRequest request) {
-        HostPort asked;
-        try {
-            asked = HostPort.parse(request.path("master"));
-        } catch (IllegalArgumentException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, String.valueOf(e.getMessage()));
-        }
+        HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("master")));
         if (!isCurrent()) {
             return ApiResponse.text(503, "unknown: this node has no quorum, or has not caught up yet\n");
         }
         String alias = request.path("alias");
         RegisteredCluster cluster = node.cluster(alias);
         HostPort master = cluster.master().address();
-        if (node.machine().state().isBlank(cluster)) {
+        if (node.state().isBlank(cluster)) {
             return ApiResponse.text(409, "not the master: there is none, since " + master + " is gone\n");
         }
         return master.equals(asked)

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /** {@code GET /v1/history}: the latest changes of master, with the time of delivery to each store of each member. */
 public final class HistoryApi {
@@ -28,18 +27,13 @@ public final class HistoryApi {
 
     public HistoryApi(LocalNode node) {
         this.node = node;
-        this.query = new GroupQuery<>(
-                node.log(),
-                "delivery-times",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(ownTimes()));
+        this.query = GroupQuery.of(node.log(), "delivery-times", new GroupQuery.Type<>() {}, this::ownTimes);
     }
 
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/history", request -> {
             node.checkCaughtUp();
-            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.json(200, list(times)));
+            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.ok(list(times)));
         });
     }
 
@@ -56,7 +50,7 @@ public final class HistoryApi {
 
     private ArrayNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
         ArrayNode list = Json.array();
-        List<MasterChange> all = node.machine().state().history().all();
+        List<MasterChange> all = node.state().history().all();
         for (int i = all.size() - 1; i >= 0; i--) {
             MasterChange change = all.get(i);
             long revision = change.revision().value();

@@ -14,15 +14,9 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /** {@code POST /v1/leader}: transfers leadership. */
-public final class LeaderApi {
+public record LeaderApi(ReplicatedLog log) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private final ReplicatedLog log;
-
-    public LeaderApi(ReplicatedLog log) {
-        this.log = log;
-    }
 
     public void addTo(Router router) {
         router.add("POST", "/v1/leader", this::transferLeadership);
@@ -44,7 +38,7 @@ public final class LeaderApi {
         }
         try {
             log.transferLeadership(to, TIMEOUT).join();
-            return ApiResponse.json(200, Json.object().put("leader", to));
+            return ApiResponse.ok(Json.object().put("leader", to));
         } catch (CompletionException e) {
             String detail = "transfer of leadership to " + to + " not confirmed: " + HttpProblem.messageOf(e, TIMEOUT);
             return HttpProblem.causeOf(e) instanceof IllegalArgumentException

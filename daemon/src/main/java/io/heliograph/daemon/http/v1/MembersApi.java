@@ -12,7 +12,6 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MemberChange;
@@ -24,17 +23,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** {@code /v1/members}: lists the members of the group, and adds, replaces or removes one. */
-public final class MembersApi {
+public record MembersApi(LocalNode node, WriteHandler writes) {
 
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-
-    private final LocalNode node;
-    private final WriteHandler writes;
-
-    public MembersApi(LocalNode node, WriteHandler writes) {
-        this.node = node;
-        this.writes = writes;
-    }
 
     public void addTo(Router router) {
         router.add("GET", "/v1/members", request -> {
@@ -42,7 +33,7 @@ public final class MembersApi {
                     if (status.state() != MembershipStatus.State.MEMBER) {
                         throw new HttpProblem(ProblemKind.CATCHING_UP, "this node is not a member: " + status.note());
                     }
-                    return ApiResponse.json(200, list());
+                    return ApiResponse.ok(list());
                 })
                 .add("POST", "/v1/members", RouteAccess.ADMIN, this::add)
                 .add("PUT", "/v1/members/{id}", RouteAccess.ADMIN, this::replace)
@@ -106,7 +97,7 @@ public final class MembersApi {
         if (outcome instanceof WriteOutcome.MembersChanged changed) {
             ObjectNode body = Json.object().put("outcome", "committed").put("index", changed.index());
             body.set("members", list());
-            return ApiResponse.json(200, body);
+            return ApiResponse.ok(body);
         }
         return WriteHandler.problem(outcome);
     }
@@ -120,18 +111,13 @@ public final class MembersApi {
 
     private static String checkId(String id) {
         if (!ID.matcher(id).matches()) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST, "a node id is 1 to 64 letters, digits, dots, dashes and underscores");
+            throw HttpProblem.badRequest("a node id is 1 to 64 letters, digits, dots, dashes and underscores");
         }
         return id;
     }
 
     private static String checkRaft(String raft) {
-        try {
-            return HostPort.parse(raft).toString();
-        } catch (IllegalArgumentException e) {
-            throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field raft: " + e.getMessage());
-        }
+        return Fields.address("raft", raft).toString();
     }
 
     private static String checkHttp(String http) {
@@ -147,6 +133,6 @@ public final class MembersApi {
         } catch (URISyntaxException e) {
             // rejected below
         }
-        throw new HttpProblem(ProblemKind.BAD_REQUEST, "the field http: '" + http + "' is not like http://host:port");
+        throw HttpProblem.badRequest("the field http: '" + http + "' is not like http://host:port");
     }
 }

@@ -32,17 +32,12 @@ public final class NodesApi {
 
     public NodesApi(LocalNode node) {
         this.node = node;
-        this.query = new GroupQuery<>(
-                node.log(),
-                "node",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(json()));
+        this.query = GroupQuery.of(node.log(), "node", new GroupQuery.Type<>() {}, this::json);
     }
 
     public void addTo(Router router) {
-        router.add("GET", "/v1/node", request -> ApiResponse.json(200, json()))
-                .addAsync("GET", "/v1/nodes", request -> all().thenApply(nodes -> ApiResponse.json(200, nodes)));
+        router.add("GET", "/v1/node", request -> ApiResponse.ok(json()))
+                .addAsync("GET", "/v1/nodes", request -> all().thenApply(nodes -> ApiResponse.ok(nodes)));
     }
 
     /** The state of all members. */
@@ -75,13 +70,13 @@ public final class NodesApi {
         json.put("commitIndex", status.commitIndex());
         json.put("lastApplied", status.lastApplied());
         json.put("snapshotIndex", status.snapshotIndex());
-        json.put("formatLevel", node.machine().state().level());
+        json.put("formatLevel", node.state().level());
         json.put("supportedFormatLevel", FormatLevel.SUPPORTED.highest());
-        json.put("epoch", node.machine().state().epoch());
+        json.put("epoch", node.state().epoch());
         json.put("stateDigest", node.machine().digest());
         json.put("delivering", node.delivery().isOpen());
         ArrayNode unresolved = json.putArray("mastersWithoutAddress");
-        node.machine().state().clusters().all().stream()
+        node.state().clusters().all().stream()
                 .filter(cluster -> (cluster.master().ipv4() + cluster.master().ipv6()).isEmpty())
                 .limit(MAX_ALIASES)
                 .forEach(cluster -> unresolved.add(cluster.alias()));

@@ -10,19 +10,13 @@ import io.heliograph.daemon.notify.Receivers;
 import java.util.concurrent.CompletableFuture;
 
 /** {@code POST /v1/notify}: sends a test to the receivers of this node. */
-public final class NotifyApi {
-
-    private final Configuration.Notifications settings;
-
-    public NotifyApi(Configuration.Notifications settings) {
-        this.settings = settings;
-    }
+public record NotifyApi(Configuration.Notifications settings) {
 
     public void addTo(Router router) {
         router.addSlow("POST", "/v1/notify", RouteAccess.WRITE, request -> {
             ObjectNode json = Json.object();
             Receivers.test(settings).forEach(json::put);
-            return CompletableFuture.completedFuture(ApiResponse.json(200, json));
+            return CompletableFuture.completedFuture(ApiResponse.ok(json));
         });
     }
 }

@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -16,27 +15,14 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. */
-public final class PausesApi {
+public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json) {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
     private static final Duration LONGEST = Duration.ofDays(30);
     private static final Duration EXCLUSION_TIMEOUT = Duration.ofSeconds(5);
-
-    private final LocalNode node;
-    private final WriteService service;
-    private final WriteHandler writes;
-    private final ClusterJson json;
-
-    public PausesApi(LocalNode node, WriteService service, WriteHandler writes, Topology topology) {
-        this.node = node;
-        this.service = service;
-        this.writes = writes;
-        this.json = new ClusterJson(node, topology);
-    }
 
     public void addTo(Router router) {
         String pause = "/v1/clusters/{alias}/pause";
@@ -57,9 +43,7 @@ public final class PausesApi {
                 .thenApply(response -> ClusterJson.with(
                         response,
                         "pausedUntil",
-                        Json.object()
-                                .textNode(ClusterJson.deadline(
-                                        node.machine().state().pausedUntil()))));
+                        Json.object().textNode(ClusterJson.deadline(node.state().pausedUntil()))));
     }
 
     private CompletableFuture<ApiResponse> pause(
@@ -67,25 +51,22 @@ public final class PausesApi {
         String alias = request.path("alias");
         ClustersApi.requireMonitored(node, alias, server);
         return writes.write(request, () -> service.pause(alias, server, duration, reason))
-                .thenCompose(response -> awaitExclusion(alias, server, System.nanoTime() + EXCLUSION_TIMEOUT.toNanos())
-                        .thenApply(done -> json.withCluster(response, alias)));
+                .thenCompose(
+                        response -> awaitExclusion(alias, server).thenApply(done -> json.withCluster(response, alias)));
     }
 
     /** Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns instead. */
-    private CompletableFuture<Boolean> awaitExclusion(String alias, @Nullable HostPort server, long endNanos) {
-        boolean isPending = server != null
-                && node.machine()
-                        .state()
-                        .clusters()
-                        .get(alias)
-                        .filter(cluster -> awaitsExclusion(cluster, server))
-                        .isPresent();
-        return !isPending || System.nanoTime() - endNanos > 0
-                ? CompletableFuture.completedFuture(true)
-                : CompletableFuture.supplyAsync(
-                                () -> awaitExclusion(alias, server, endNanos),
-                                CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS))
-                        .thenCompose(later -> later);
+    private CompletableFuture<Boolean> awaitExclusion(String alias, @Nullable HostPort server) {
+        long end = System.nanoTime() + EXCLUSION_TIMEOUT.toNanos();
+        return Polling.await(
+                end,
+                50,
+                () -> server == null
+                        || node.state()
+                                .clusters()
+                                .get(alias)
+                                .filter(cluster -> awaitsExclusion(cluster, server))
+                                .isEmpty());
     }
 
     private static boolean awaitsExclusion(RegisteredCluster cluster, HostPort server) {

@@ -12,7 +12,6 @@ import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /**
  * {@code GET /v1/pending}: the write sets that are not delivered yet, for each store of each member. At most
@@ -28,12 +27,7 @@ public final class PendingApi {
 
     public PendingApi(LocalNode node) {
         this.delivery = node.delivery();
-        this.query = new GroupQuery<>(
-                node.log(),
-                "pending",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                question -> CompletableFuture.completedFuture(ownPending()));
+        this.query = GroupQuery.of(node.log(), "pending", new GroupQuery.Type<>() {}, this::ownPending);
     }
 
     public void addTo(Router router) {
@@ -64,6 +58,6 @@ public final class PendingApi {
             ObjectNode node = list.addObject().put("id", member.id()).put("reachable", answer.isPresent());
             answer.ifPresent(node::setAll);
         });
-        return ApiResponse.json(200, list);
+        return ApiResponse.ok(list);
     }
 }

@@ -5,7 +5,6 @@ import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -25,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Threads: any.
  */
-final class PublishCheck {
+public final class PublishCheck {
 
     private static final Duration PROBE_TIMEOUT = Duration.ofMillis(1_500);
     private static final Duration QUERY_TIMEOUT = PROBE_TIMEOUT.plusMillis(500);
@@ -45,7 +44,7 @@ final class PublishCheck {
     private final WriteService service;
     private final GroupQuery<Target, Finding> query;
 
-    PublishCheck(LocalNode node, Topology topology, WriteService service) {
+    public PublishCheck(LocalNode node, Topology topology, WriteService service) {
         this.node = node;
         this.topology = topology;
         this.service = service;
@@ -73,8 +72,7 @@ final class PublishCheck {
                         new Target(alias, server), QUERY_TIMEOUT)
                 .join();
         if (findings.containsValue(Optional.of(Finding.READ_ONLY))) {
-            throw new HttpProblem(
-                    ProblemKind.CONFLICT,
+            throw HttpProblem.conflict(
                     master + " is read-only; to promote it, run heliograph switchover " + alias + " --candidate "
                             + server
                             + " (failover if the master is dead). --force publishes it until the nodes detect a writable master");
@@ -86,16 +84,14 @@ final class PublishCheck {
                 .map(GroupMember::id)
                 .toList();
         if (cutOff.size() > voters.size() / 2) {
-            throw new HttpProblem(
-                    ProblemKind.CONFLICT,
-                    master + " is unreachable from " + String.join(", ", cutOff) + "; see heliograph cluster show "
-                            + alias + "; to publish it anyway, add --force");
+            throw HttpProblem.conflict(master + " is unreachable from " + String.join(", ", cutOff)
+                    + "; see heliograph cluster show " + alias + "; to publish it anyway, add --force");
         }
         return List.of();
     }
 
     private Optional<Monitoring> monitoring(String alias) {
-        return node.machine().state().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
+        return node.state().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
     }
 
     private CompletableFuture<Finding> probe(Target target) {

@@ -16,26 +16,20 @@ import java.io.IOException;
 import java.util.List;
 
 /** {@code POST /v1/reload} and {@code GET /api/reload-configuration}: this node reads its configuration file again. */
-public final class ReloadApi {
-
-    private final Reload reload;
-
-    public ReloadApi(Reload reload) {
-        this.reload = reload;
-    }
+public record ReloadApi(Reload reload) {
 
     public void addTo(Router router) {
-        router.add("POST", "/v1/reload", RouteAccess.ADMIN, request -> reload())
+        router.add("POST", "/v1/reload", RouteAccess.ADMIN, request -> reloadForV1())
                 .add("GET", "/api/reload-configuration", RouteAccess.ADMIN, request -> reloadForOrchestrator());
     }
 
-    private ApiResponse reload() {
+    private ApiResponse reloadForV1() {
         try {
             Reload.Done done = reload.run();
             ObjectNode body = Json.object();
             body.set("applied", Json.array(done.applied()));
             body.set("needsRestart", Json.array(done.needsRestart()));
-            return ApiResponse.json(200, body);
+            return ApiResponse.ok(body);
         } catch (ConfigurationException e) {
             ObjectNode extra = Json.object();
             extra.set("problems", Json.array(lines(e)));
@@ -48,7 +42,7 @@ public final class ReloadApi {
     private ApiResponse reloadForOrchestrator() {
         try {
             reload.run();
-            return OrchestratorResponses.envelope(200, "OK", "Config reloaded", TextNode.valueOf(""));
+            return OrchestratorResponses.ok("Config reloaded", TextNode.valueOf(""));
         } catch (ConfigurationException e) {
             return OrchestratorResponses.error("Config not reloaded: " + String.join("; ", lines(e)));
         } catch (IOException e) {

@@ -7,7 +7,6 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.rules.Preflight.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -20,20 +19,17 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request. */
-public final class ReparentApi {
+public record ReparentApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters) {
 
     /** The blockers that {@code ignore} may name. A switchover never loses data. */
     private static final List<Blocker.Kind> IGNORABLE = Arrays.stream(Blocker.Kind.values())
@@ -41,18 +37,6 @@ public final class ReparentApi {
             .toList();
 
     private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(12);
-
-    private final LocalNode node;
-    private final WriteService service;
-    private final WriteHandler writes;
-    private final ClusterJson clusters;
-
-    public ReparentApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
-        this.node = node;
-        this.service = service;
-        this.writes = writes;
-        this.clusters = new ClusterJson(node, topology);
-    }
 
     public void addTo(Router router) {
         router.addSlow("POST", "/v1/clusters/{alias}/switchover", RouteAccess.WRITE, this::switchover);
@@ -68,8 +52,7 @@ public final class ReparentApi {
 
     private CompletableFuture<ApiResponse> failover(ApiRequest request) {
         if (hasMaster(request.body())) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
+            throw HttpProblem.badRequest(
                     "a failover promotes a replica, and takes no master; to publish a master, run heliograph publish,"
                             + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
         }
@@ -106,8 +89,7 @@ public final class ReparentApi {
         return IGNORABLE.stream()
                 .filter(kind -> kind.text().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new HttpProblem(
-                        ProblemKind.BAD_REQUEST,
+                .orElseThrow(() -> HttpProblem.badRequest(
                         "the field ignore names '" + name + "', which is not an ignorable blocker; valid names: "
                                 + IGNORABLE.stream().map(Blocker.Kind::text).collect(Collectors.joining(", "))));
     }
@@ -119,8 +101,7 @@ public final class ReparentApi {
         Plan plan = clusters.topology().planner().plan(cluster, wanted);
         ObjectNode json = describe(cluster, plan);
         if (isDryRun) {
-            return CompletableFuture.completedFuture(
-                    ApiResponse.json(200, json.set("readiness", clusters.assess(cluster))));
+            return CompletableFuture.completedFuture(ApiResponse.ok(json.set("readiness", clusters.assess(cluster))));
         }
         List<String> problems = plan.problems();
         if (problems.size() == 1) {
@@ -134,10 +115,7 @@ public final class ReparentApi {
         WriteOutcome begun = writes.commit(
                 request, () -> plan.begin(service, alias, request.caller().nameInHistory()));
         return begun instanceof WriteOutcome.Committed committed
-                ? awaitPromotion(
-                                node.machine()::state,
-                                alias,
-                                committed.revision().index())
+                ? awaitPromotion(node, alias, committed.revision().index())
                         .thenApply(reparent -> result(alias, operation, json, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
@@ -172,12 +150,10 @@ public final class ReparentApi {
                             + alias,
                     planned);
         }
-        return ApiResponse.json(
-                200,
-                planned.put("from", reparent.from().toString())
-                        .put("to", reparent.to().toString())
-                        .put("reason", reparent.reason())
-                        .put("revision", node.cluster(alias).revision().value()));
+        return ApiResponse.ok(planned.put("from", reparent.from().toString())
+                .put("to", reparent.to().toString())
+                .put("reason", reparent.reason())
+                .put("revision", node.cluster(alias).revision().value()));
     }
 
     /** Whether the reparent has made a new master writable. */
@@ -197,25 +173,18 @@ public final class ReparentApi {
      *
      * @return its state by then; null if another reparent or a published master has superseded it
      */
-    public static CompletableFuture<@Nullable Reparent> awaitPromotion(
-            Supplier<ReplicatedState> state, String alias, long id) {
-        return awaitPromotion(state, alias, id, System.nanoTime() + PROMOTION_TIMEOUT.toNanos());
+    public static CompletableFuture<@Nullable Reparent> awaitPromotion(LocalNode node, String alias, long id) {
+        long end = System.nanoTime() + PROMOTION_TIMEOUT.toNanos();
+        return Polling.await(end, 20, () -> node.state().lastIndex() >= id && !isPending(find(node, alias, id)))
+                .<@Nullable Reparent>thenApply(inTime -> find(node, alias, id));
     }
 
-    private static CompletableFuture<@Nullable Reparent> awaitPromotion(
-            Supplier<ReplicatedState> state, String alias, long id, long endNanos) {
-        boolean isApplied = state.get().lastIndex() >= id;
-        Reparent reparent = state.get()
+    private static @Nullable Reparent find(LocalNode node, String alias, long id) {
+        return node.state()
                 .clusters()
                 .get(alias)
                 .map(RegisteredCluster::reparentOrNull)
                 .filter(each -> each.id() == id)
                 .orElse(null);
-        return System.nanoTime() > endNanos || (isApplied && !isPending(reparent))
-                ? CompletableFuture.completedFuture(reparent)
-                : CompletableFuture.supplyAsync(
-                                () -> awaitPromotion(state, alias, id, endNanos),
-                                CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS))
-                        .thenCompose(later -> later);
     }
 }

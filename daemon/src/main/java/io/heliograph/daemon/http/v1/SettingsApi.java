@@ -2,9 +2,9 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -34,21 +34,8 @@ import java.util.stream.Stream;
  * Sets clusters up: {@code cluster add}, {@code cluster configure} and {@code acknowledge}. Adding and configuring are idempotent, so that
  * configuration management can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
  */
-public final class SettingsApi {
-
-    private final LocalNode node;
-    private final Topology topology;
-    private final WriteService service;
-    private final WriteHandler writes;
-    private final ClusterJson json;
-
-    public SettingsApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
-        this.node = node;
-        this.topology = topology;
-        this.service = service;
-        this.writes = writes;
-        this.json = new ClusterJson(node, topology);
-    }
+public record SettingsApi(
+        LocalNode node, Topology topology, WriteService service, WriteHandler writes, ClusterJson json) {
 
     public void addTo(Router router) {
         router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
@@ -65,8 +52,7 @@ public final class SettingsApi {
         List<HostPort> servers = Fields.addresses(body, "servers").orElse(List.of());
         if (servers.isEmpty()
                 && (body.hasNonNull("kind") || !body.path("dataCentres").isEmpty())) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
+            throw HttpProblem.badRequest(
                     "a kind or a data centre applies only to a monitored cluster; name the replicas with --server");
         }
         if (!servers.isEmpty()) {
@@ -79,7 +65,7 @@ public final class SettingsApi {
         ClustersApi.checkSpace(node, alias);
         SettingsPatch patch = new SettingsPatch(
                 body, Stream.concat(Stream.of(master), servers.stream()).toList());
-        if (!servers.isEmpty() && node.machine().state().clusters().get(alias).isEmpty()) {
+        if (!servers.isEmpty() && node.state().clusters().get(alias).isEmpty()) {
             checkNew(alias, master, patch);
         }
         return write(request, alias, () -> {
@@ -116,10 +102,8 @@ public final class SettingsApi {
         if (!patch.isForced()
                 && probe(alias, settings.kind(), List.of(master)).stream()
                         .anyMatch(result -> result.isReachable() && !result.writable())) {
-            throw new HttpProblem(
-                    ProblemKind.CONFLICT,
-                    master
-                            + " is read-only; name the writable server as the master, or add --force for a standby cluster");
+            throw HttpProblem.conflict(master
+                    + " is read-only; name the writable server as the master, or add --force for a standby cluster");
         }
     }
 
@@ -154,7 +138,7 @@ public final class SettingsApi {
     /** Returns the policy with the semi-sync settings that the servers have now. */
     private FailoverPolicy verifyAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         if (next.kind() != Monitoring.Kind.MYSQL) {
-            throw new HttpProblem(ProblemKind.CONFLICT, "automatic failover supports only MySQL and MariaDB");
+            throw HttpProblem.conflict("automatic failover supports only MySQL and MariaDB");
         }
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
@@ -213,7 +197,7 @@ public final class SettingsApi {
         }
         String alias = request.path("alias");
         ClustersApi.requireMonitored(node, alias, server);
-        return write(request, alias, () -> service.acknowledge(alias, server));
+        return write(request, alias, () -> service.append(new Command.Acknowledge(alias, server)));
     }
 
     private CompletableFuture<ApiResponse> write(ApiRequest request, String alias, Supplier<WriteOutcome> write) {
@@ -222,7 +206,7 @@ public final class SettingsApi {
 
     /** Only an administrator decides where the nodes log in, and which server they trust. */
     private static void requireAdmin(ApiRequest request, String action) {
-        if (!request.caller().role().includes(Role.ADMIN)) {
+        if (!request.isByAdmin()) {
             throw new HttpProblem(
                     ProblemKind.NOT_ALLOWED,
                     request.caller().name() + " has the role "

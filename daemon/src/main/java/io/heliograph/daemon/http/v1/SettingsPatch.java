@@ -10,7 +10,6 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,8 +23,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings that one request changes. Whatever the request does not name keeps its value, so applying a patch twice has the effect of
  * applying it once.
+ *
+ * @param body has only fields of {@link #FIELDS} that matter here; others are ignored
+ * @param added servers to monitor in addition to the current ones
  */
-final class SettingsPatch {
+record SettingsPatch(ObjectNode body, List<HostPort> added) {
 
     /** The body of {@code PATCH /v1/clusters/{alias}}. */
     static final List<String> FIELDS = List.of(
@@ -49,18 +51,6 @@ final class SettingsPatch {
 
     private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
-    private final ObjectNode body;
-    private final List<HostPort> added;
-
-    /**
-     * @param body has only fields of {@link #FIELDS} that matter here; others are ignored
-     * @param added servers to monitor in addition to the current ones
-     */
-    SettingsPatch(ObjectNode body, List<HostPort> added) {
-        this.body = body;
-        this.added = added;
-    }
-
     boolean isForced() {
         return Json.flag(body, "force");
     }
@@ -81,8 +71,7 @@ final class SettingsPatch {
             return null;
         }
         if (current == null && added.isEmpty()) {
-            throw new HttpProblem(
-                    ProblemKind.CONFLICT,
+            throw HttpProblem.conflict(
                     "the cluster is not monitored; name its servers, the master included, with --server");
         }
         List<HostPort> servers = servers(current == null ? List.of() : current.servers(), master);
@@ -103,8 +92,7 @@ final class SettingsPatch {
         // The master is not added implicitly: the role write can publish any host, and the nodes would send it their
         // password.
         if (current.isEmpty() && !added.contains(master)) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST, "the servers do not include the master; add --server " + master);
+            throw HttpProblem.badRequest("the servers do not include the master; add --server " + master);
         }
         return Stream.concat(current.stream(), added.stream())
                 .filter(server -> !removed.contains(server))
@@ -157,8 +145,7 @@ final class SettingsPatch {
                 .map(HostPort::toString)
                 .toList();
         if (isSameDcOnly && !undeclared.isEmpty()) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
+            throw HttpProblem.badRequest(
                     "--same-dc-only needs the data centre of every server, but none is declared for "
                             + String.join(", ", undeclared) + "; add, for example, --server " + undeclared.get(0)
                             + "@dc1");
@@ -182,10 +169,8 @@ final class SettingsPatch {
             } else if (name.isTextual() && DATA_CENTRE.matcher(name.asText()).matches()) {
                 dataCentres.put(server, name.asText());
             } else {
-                throw new HttpProblem(
-                        ProblemKind.BAD_REQUEST,
-                        "the data centre of " + server
-                                + " should be 1 to 63 letters, digits, dots, underscores or hyphens, not " + name);
+                throw HttpProblem.badRequest("the data centre of " + server
+                        + " should be 1 to 63 letters, digits, dots, underscores or hyphens, not " + name);
             }
         });
         return dataCentres;

@@ -14,15 +14,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /** {@code /v1/snapshots}: takes a snapshot of this node, and returns the newest one for a backup. */
-public final class SnapshotsApi {
+public record SnapshotsApi(LocalNode node) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private final LocalNode node;
-
-    public SnapshotsApi(LocalNode node) {
-        this.node = node;
-    }
 
     public void addTo(Router router) {
         router.add("POST", "/v1/snapshots", request -> takeSnapshot())
@@ -35,16 +29,14 @@ public final class SnapshotsApi {
 
     private ApiResponse takeSnapshot() {
         long index = await(node.log().takeSnapshot(), "cannot take a snapshot: ");
-        return ApiResponse.json(200, Json.object().put("snapshotIndex", index));
+        return ApiResponse.ok(Json.object().put("snapshotIndex", index));
     }
 
     private ApiResponse saveSnapshot() {
         byte[] bytes = await(node.log().saveSnapshot(), "cannot save a snapshot: ");
-        return ApiResponse.json(
-                200,
-                Json.object()
-                        .put("node", node.id())
-                        .put("bytes", Base64.getEncoder().encodeToString(bytes)));
+        return ApiResponse.ok(Json.object()
+                .put("node", node.id())
+                .put("bytes", Base64.getEncoder().encodeToString(bytes)));
     }
 
     private static <T> T await(CompletableFuture<T> snapshot, String failure) {

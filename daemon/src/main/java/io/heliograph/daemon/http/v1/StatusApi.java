@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -11,42 +10,24 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** {@code GET /v1/status}: the {@link Headline}, all problems, and the nodes that they were found in. */
-public final class StatusApi {
-
-    private final LocalNode node;
-    private final NodesApi nodes;
-    private final Topology topology;
-
-    public StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
-        this.node = node;
-        this.nodes = nodes;
-        this.topology = topology;
-    }
+public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
 
     public void addTo(Router router) {
-        router.addAsync(
-                "GET", "/v1/status", request -> nodes.all().thenApply(all -> ApiResponse.json(200, status(all))));
+        router.addAsync("GET", "/v1/status", request -> nodes.all().thenApply(all -> ApiResponse.ok(status(all))));
     }
 
     /** Queries all nodes; blocks for up to two seconds if one does not respond. */
     public Map<Subject, Problem> problemsOfNodes() {
-        return Headline.ofNodes(list(nodes.all().join()));
-    }
-
-    private static List<JsonNode> list(ArrayNode nodes) {
-        List<JsonNode> list = new ArrayList<>();
-        nodes.forEach(list::add);
-        return list;
+        return Headline.ofNodes(nodes.all().join().valueStream().toList());
     }
 
     private ObjectNode status(ArrayNode all) {
-        Headline headline = Headline.of(list(all), clusters());
+        Headline headline = Headline.of(all.valueStream().toList(), clusters());
         ObjectNode json = Json.object();
         json.set("headline", headline.worst().json());
         json.put("others", headline.others());
@@ -60,13 +41,13 @@ public final class StatusApi {
     /** Lists the pauses and maintenance in effect, so that none is overlooked. */
     private List<String> pauses() {
         long now = System.currentTimeMillis();
-        long all = node.machine().state().pausedUntil();
+        long all = node.state().pausedUntil();
         return Stream.concat(
                         all > now
                                 ? Stream.of("automatic failover is paused " + Blocker.until(all)
                                         + "; end the pause with heliograph resume")
                                 : Stream.of(),
-                        node.machine().state().clusters().monitored().stream()
+                        node.state().clusters().monitored().stream()
                                 .flatMap(cluster -> cluster.restrictions().pauses().stream()
                                         .filter(pause -> pause.until() > now)
                                         .map(pause -> (pause.server() == null
@@ -79,10 +60,10 @@ public final class StatusApi {
     /** Empty until this node has caught up: its state may be stale, and the headline says that it is starting. */
     private List<Headline.Cluster> clusters() {
         return node.caughtUp().getAsBoolean()
-                ? node.machine().state().clusters().all().stream()
+                ? node.state().clusters().all().stream()
                         .map(cluster -> new Headline.Cluster(
                                 cluster.alias(),
-                                node.machine().state().isBlank(cluster),
+                                node.state().isBlank(cluster),
                                 cluster.policy().isEnabled(),
                                 topology.status(cluster.alias())))
                         .toList()

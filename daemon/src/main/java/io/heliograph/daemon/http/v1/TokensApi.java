@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.auth.SecretHash;
@@ -15,7 +16,6 @@ import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -69,7 +69,7 @@ public final class TokensApi {
     }
 
     private Map<String, AccessToken> ofGroup() {
-        return node.machine().state().tokens().byName();
+        return node.state().tokens().byName();
     }
 
     /** The hashes of this name in the tokens files of all nodes, by node; empty text if a file does not have it. */
@@ -92,13 +92,11 @@ public final class TokensApi {
                         .put("created", time(token.createdAt()))
                         .put("expires", token.expiresAt() == 0 ? null : time(token.expiresAt()))
                         .put("expired", token.isExpired(clock.millis()))));
-        return ApiResponse.json(200, list);
+        return ApiResponse.ok(list);
     }
 
     private static ObjectNode json(String name, String role, List<String> clusters) {
-        ObjectNode json = Json.object().put("name", name).put("role", role);
-        json.set("clusters", Json.array(clusters));
-        return json;
+        return Json.object().put("name", name).put("role", role).set("clusters", Json.array(clusters));
     }
 
     private static String time(long millis) {
@@ -107,34 +105,26 @@ public final class TokensApi {
 
     private ApiResponse create(ApiRequest request) {
         ObjectNode body = Json.body(request.body(), List.of("name", "role", "clusters", "expiresIn", "hash"));
-        String name = Json.requiredText(body, "name");
-        HttpProblem.valid("", () -> {
-            TokensFile.checkName(name);
-            return name;
-        });
+        String name = HttpProblem.checked("", Json.requiredText(body, "name"), TokensFile::checkName);
         Role role = Role.of(Json.requiredText(body, "role"))
-                .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "role should be read, write or admin"));
+                .orElseThrow(() -> HttpProblem.badRequest("role should be read, write or admin"));
         List<String> clusters = Json.texts(body, "clusters");
         if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(TokensFile::isClusterPattern)) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
-                    "the field clusters " + TokensFile.CLUSTER_PATTERN_HINT + ", at most " + AccessToken.MAX_CLUSTERS
-                            + " of them");
+            throw HttpProblem.badRequest("the field clusters " + TokensFile.CLUSTER_PATTERN_HINT + ", at most "
+                    + AccessToken.MAX_CLUSTERS + " of them");
         }
         long now = clock.millis();
         long expiresAt = Json.text(body, "expiresIn")
                 .map(text -> now
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
-                                .orElseThrow(() -> new HttpProblem(
-                                        ProblemKind.BAD_REQUEST,
-                                        "the field expiresIn: '" + text + "' " + Durations.HINT))
+                                .orElseThrow(() ->
+                                        HttpProblem.badRequest("the field expiresIn: '" + text + "' " + Durations.HINT))
                                 .toMillis())
                 .orElse(0L);
         inFiles(name).forEach((id, hash) -> {
             if (!hash.orElse("").isEmpty()) {
-                throw new HttpProblem(
-                        ProblemKind.CONFLICT,
+                throw HttpProblem.conflict(
                         "the tokens file of node " + id + " has a token '" + name + "'; choose another name");
             }
         });
@@ -144,7 +134,7 @@ public final class TokensApi {
                 .orElseGet(() -> SecretHash.ofGenerated(secret));
         AccessToken token = new AccessToken(
                 name, role.word(), clusters, hash.toString(), request.caller().nameInHistory(), now, expiresAt);
-        WriteOutcome outcome = writes.commit(request, () -> service.createToken(token));
+        WriteOutcome outcome = writes.commit(request, () -> service.append(new Command.CreateToken(token)));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
@@ -152,7 +142,7 @@ public final class TokensApi {
         if (given.isEmpty()) {
             created.put("token", Tokens.bearer(name, secret));
         }
-        return ApiResponse.json(200, created);
+        return ApiResponse.ok(created);
     }
 
     private ApiResponse revoke(ApiRequest request) {
@@ -167,8 +157,7 @@ public final class TokensApi {
                 .map(each -> each.getValue().hash().toString())
                 .toList();
         if (isAdmin(known.tokens().get(name)) && mayBeLast && others.isEmpty()) {
-            throw new HttpProblem(
-                    ProblemKind.CONFLICT,
+            throw HttpProblem.conflict(
                     "'" + name + "' is the only token that can always create others; create another one first");
         }
         Map<String, Optional<String>> inFiles = inFiles(name);
@@ -177,8 +166,8 @@ public final class TokensApi {
                 .filter(hash -> !hash.isEmpty())
                 .distinct()
                 .toList();
-        WriteOutcome outcome =
-                writes.commit(request, () -> service.revokeToken(name, hashes, mayBeLast ? others : List.of()));
+        WriteOutcome outcome = writes.commit(
+                request, () -> service.append(new Command.RevokeToken(name, hashes, mayBeLast ? others : List.of())));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
@@ -189,7 +178,7 @@ public final class TokensApi {
                         .filter(each -> each.getValue().isEmpty())
                         .map(Map.Entry::getKey)
                         .toList()));
-        return ApiResponse.json(200, revoked);
+        return ApiResponse.ok(revoked);
     }
 
     /** Whether this is an admin token that can always create others. */

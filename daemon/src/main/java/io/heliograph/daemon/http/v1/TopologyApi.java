@@ -31,32 +31,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by other tools. */
-public final class TopologyApi {
+public record TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
 
     private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
     private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
-
-    private final LocalNode node;
-    private final Topology topology;
-    private final WriteService service;
-    private final WriteHandler writes;
-
-    public TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
-
-        this.node = node;
-        this.topology = topology;
-        this.service = service;
-        this.writes = writes;
-    }
 
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/clusters/{alias}/topology", this::show)
@@ -72,10 +58,8 @@ public final class TopologyApi {
         List<HostPort> monitored = Fields.addresses(body, "monitored").orElse(List.of());
         List<HostPort> allowed = Fields.addresses(body, "allowed").orElse(List.of());
         if (!topology.kinds().contains(kind)) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST,
-                    "node " + node.id() + " has no login for " + kind.name().toLowerCase(Locale.ROOT)
-                            + ": see topology in its configuration");
+            throw HttpProblem.badRequest("node " + node.id() + " has no login for "
+                    + kind.name().toLowerCase(Locale.ROOT) + ": see topology in its configuration");
         }
         List<HostPort> all =
                 Stream.of(from, monitored, allowed).flatMap(List::stream).toList();
@@ -85,14 +69,10 @@ public final class TopologyApi {
                 .whenComplete((found, failure) -> named.close())
                 .thenApply(found -> {
                     ObjectNode json = Json.object();
-                    json.set(
-                            "notProbed",
-                            Json.array(found.notProbed().stream()
-                                    .map(HostPort::toString)
-                                    .toList()));
+                    json.set("notProbed", ClusterJson.addresses(found.notProbed()));
                     json.set("warnings", Json.array(found.warnings()));
                     json.set("servers", probed(found.servers()));
-                    return ApiResponse.json(200, json);
+                    return ApiResponse.ok(json);
                 });
     }
 
@@ -133,11 +113,10 @@ public final class TopologyApi {
                     "node " + node.id() + " has no login to monitor '" + alias
                             + "': see topology in its configuration");
         }
-
         long end =
                 System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
         topology.reportPromotion(alias, master);
-        return awaitPublished(alias, master, generation, end)
+        return Polling.await(end, 50, () -> isSettled(alias, master, generation))
                 .thenApplyAsync(published -> published
                         // records the generation, and republishes changed IP addresses
                         ? writes.write(request, () -> confirm(request, alias, master, generation))
@@ -161,24 +140,16 @@ public final class TopologyApi {
                 alias, master, false, master, generation, "", request.caller().nameInHistory());
     }
 
-    /** Completes when the named master is published, or the generation is out of date, with true; at {@code end} (nanoseconds) with false. */
-    private CompletableFuture<Boolean> awaitPublished(String alias, HostPort master, long generation, long end) {
+    /** Whether the named master is published, or the generation is out of date. */
+    private boolean isSettled(String alias, HostPort master, long generation) {
         RegisteredCluster cluster = node.cluster(alias);
         boolean isPublished = cluster.master().address().equals(topology.canonical(alias, master))
-                && !node.machine().state().isBlank(cluster)
+                && !node.state().isBlank(cluster)
                 && topology.status(alias)
                         .filter(status -> status.condition() == Condition.IDENTITY_CHANGED
                                 || status.condition() == Condition.MISSING_TRANSACTIONS)
                         .isEmpty();
-        if (isPublished || (generation > 0 && generation < cluster.generation())) {
-            return CompletableFuture.completedFuture(true);
-        }
-        return System.nanoTime() > end
-                ? CompletableFuture.completedFuture(false)
-                : CompletableFuture.supplyAsync(
-                                () -> awaitPublished(alias, master, generation, end),
-                                CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS))
-                        .thenCompose(later -> later);
+        return isPublished || (generation > 0 && generation < cluster.generation());
     }
 
     private CompletableFuture<ApiResponse> show(ApiRequest request) {
@@ -203,7 +174,7 @@ public final class TopologyApi {
                             .put(
                                     "dataCentre",
                                     monitoring.placement().dataCentres().get(server))));
-            return ApiResponse.json(200, json);
+            return ApiResponse.ok(json);
         });
     }
 
@@ -216,15 +187,14 @@ public final class TopologyApi {
         json.put("eligible", candidates.eligible().contains(server));
         json.put("blocker", candidates.get(server).map(Candidate::blocker).orElse(""));
         json.put("known", cluster.monitoring().orElseThrow().eligible().contains(server));
-        OptionalInt lag = byNode.values().stream()
+        Integer lag = byNode.values().stream()
                 .flatMap(report -> Stream.ofNullable(report.get(server)))
                 .filter(ProbeResult::isReachable)
                 .min(Comparator.comparingLong(ProbeResult::ageMillis))
                 .map(at -> at.server().lagSeconds())
                 .filter(seconds -> seconds >= 0)
-                .map(OptionalInt::of)
-                .orElse(OptionalInt.empty());
-        json.put("lagSeconds", lag.isPresent() ? lag.getAsInt() : null);
+                .orElse(null);
+        json.put("lagSeconds", lag);
         ObjectNode seen = json.putObject("probes");
         byNode.forEach((id, report) -> {
             ProbeResult probeResult = report.get(server);
@@ -239,11 +209,7 @@ public final class TopologyApi {
         return Json.object()
                 .put("state", probeResult.state().name().toLowerCase(Locale.ROOT))
                 .put("writable", probeResult.writable())
-                .put(
-                        "source",
-                        probeResult.source() == null
-                                ? null
-                                : probeResult.source().toString())
+                .put("source", Objects.toString(probeResult.source(), null))
                 .put("receiving", probeResult.receiving())
                 .put("ageMillis", probeResult.ageMillis())
                 .put("sinceMillis", probeResult.sinceMillis())

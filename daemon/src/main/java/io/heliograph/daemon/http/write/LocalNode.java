@@ -8,6 +8,7 @@ import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
@@ -35,6 +36,11 @@ public record LocalNode(
     /** Timeout for a consistent read. */
     private static final Duration CONSISTENT_READ_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The current state; a restored snapshot replaces the object. */
+    public ReplicatedState state() {
+        return machine.state();
+    }
+
     public String id() {
         return configuration.node().id();
     }
@@ -43,8 +49,7 @@ public record LocalNode(
      * @throws HttpProblem if no cluster has this alias
      */
     public RegisteredCluster cluster(String alias) {
-        return machine.state()
-                .clusters()
+        return state().clusters()
                 .get(alias)
                 .orElseThrow(
                         () -> new HttpProblem(ProblemKind.UNKNOWN_CLUSTER, "no cluster has the alias '" + alias + "'"));

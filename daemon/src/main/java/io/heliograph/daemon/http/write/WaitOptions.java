@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.write;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.server.ProblemKind;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Locale;
@@ -51,10 +50,8 @@ public record WaitOptions(Level level, Duration timeout) {
         return Arrays.stream(Level.values())
                 .filter(level -> level.text().equals(text))
                 .findFirst()
-                .orElseThrow(() -> new HttpProblem(
-                        ProblemKind.BAD_REQUEST,
-                        "wait=" + text + " is none of "
-                                + Arrays.stream(Level.values()).map(Level::text).collect(Collectors.joining(", "))));
+                .orElseThrow(() -> HttpProblem.badRequest("wait=" + text + " is none of "
+                        + Arrays.stream(Level.values()).map(Level::text).collect(Collectors.joining(", "))));
     }
 
     /**
@@ -64,10 +61,9 @@ public record WaitOptions(Level level, Duration timeout) {
      */
     public static Duration timeout(String text) {
         Duration timeout = Durations.parse(text)
-                .orElseThrow(() -> new HttpProblem(ProblemKind.BAD_REQUEST, "timeout=" + text + " " + Durations.HINT));
+                .orElseThrow(() -> HttpProblem.badRequest("timeout=" + text + " " + Durations.HINT));
         if (timeout.compareTo(MAX_TIMEOUT) > 0) {
-            throw new HttpProblem(
-                    ProblemKind.BAD_REQUEST, "timeout=" + text + " is more than " + Durations.text(MAX_TIMEOUT));
+            throw HttpProblem.badRequest("timeout=" + text + " is more than " + Durations.text(MAX_TIMEOUT));
         }
         return timeout;
     }

@@ -187,7 +187,7 @@ public final class WriteHandler {
         if (!(outcome instanceof Committed committed)) {
             return problem(outcome);
         }
-        return ApiResponse.json(200, json(committed, Map.of()));
+        return ApiResponse.ok(json(committed, Map.of()));
     }
 
     /**

@@ -51,7 +51,7 @@ final class AdoptCommand extends ClientCommand {
         long epoch = response.path("epoch").asLong();
         List<StoreRow> rows = rows(response);
         if (!store.isEmpty() && rows.stream().noneMatch(each -> each.name.equals(store))) {
-            throw new CliException(ExitCodes.USAGE, "no node has a store '" + store + "'");
+            throw CliException.usage("no node has a store '" + store + "'");
         }
         List<String> foreign = rows.stream()
                 .filter(each -> each.node.isEmpty() && each.isForeign(group))

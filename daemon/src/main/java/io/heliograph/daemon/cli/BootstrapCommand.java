@@ -1,9 +1,9 @@
 package io.heliograph.daemon.cli;
 
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.daemon.node.StartupException;
 import java.util.List;
@@ -25,14 +25,9 @@ final class BootstrapCommand extends CliCommand {
     ConfigOption config = new ConfigOption();
 
     @Override
-    public Integer call() {
+    public Integer call() throws ConfigurationException, StartupException {
         Configuration configuration = config.load();
-        List<String> notChecked;
-        try {
-            notChecked = Bootstrap.run(configuration);
-        } catch (StartupException e) {
-            throw new CliException(e.exitCode(), String.valueOf(e.getMessage()));
-        }
+        List<String> notChecked = Bootstrap.run(configuration);
         String node = configuration.node().id();
         TreeSet<String> others = new TreeSet<>(configuration.raft().members().keySet());
         others.remove(node);

@@ -2,8 +2,8 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.SecurityWarnings;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -20,7 +20,7 @@ final class CheckConfigCommand extends CliCommand {
     ConfigOption config = new ConfigOption();
 
     @Override
-    public Integer call() {
+    public Integer call() throws ConfigurationException {
         Configuration configuration = config.load();
         ObjectNode summary = ApiClient.object()
                 .put("file", config.file.toString())
@@ -30,13 +30,12 @@ final class CheckConfigCommand extends CliCommand {
                 .put("stores", configuration.stores().size());
         List<String> warnings = SecurityWarnings.of(configuration);
         summary.set("warnings", ApiClient.texts(warnings));
-        if (!printedAsJson(summary)) {
+        return print(summary, () -> {
             printLine(config.file + ": valid; node " + configuration.node().id() + " of group "
                     + configuration.group() + ", "
                     + configuration.raft().members().size() + " members, "
                     + configuration.stores().size() + " stores besides the internal one");
             warnings.forEach(this::printLine);
-        }
-        return ExitCodes.DONE;
+        });
     }
 }

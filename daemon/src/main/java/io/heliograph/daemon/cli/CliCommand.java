@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.CliSettings;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.Console;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.cli.terminal.Table;
@@ -112,6 +113,19 @@ abstract class CliCommand implements Callable<Integer> {
         }
         out().println(SafeText.json(StreamingJson.pretty(value)));
         return true;
+    }
+
+    /** Prints the value as JSON, or else runs {@code asText}. Returns {@link ExitCodes#DONE}. */
+    int print(JsonNode value, Runnable asText) {
+        if (!printedAsJson(value)) {
+            asText.run();
+        }
+        return ExitCodes.DONE;
+    }
+
+    /** As {@link #print(JsonNode, Runnable)}, for one line of text. */
+    int print(JsonNode value, String line) {
+        return print(value, () -> printLine(line));
     }
 
     /** Shows progress on a terminal until it is closed. */

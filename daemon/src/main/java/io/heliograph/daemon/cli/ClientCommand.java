@@ -6,7 +6,6 @@ import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.config.HttpsFiles;
 import java.nio.file.Path;
@@ -88,21 +87,15 @@ abstract class ClientCommand extends CliCommand {
     }
 
     Duration timeoutOr(Duration fallback) {
-        String given = givenTimeout();
+        String given = option(command -> command.timeout);
         return given == null ? fallback : parseTimeout(given);
     }
 
-    /** The value of {@code --timeout}; null when it is not given. */
-    @Nullable
-    String givenTimeout() {
-        return option(command -> command.timeout);
-    }
-
-    static Duration parseTimeout(String text) {
+    private static Duration parseTimeout(String text) {
         Duration duration = Durations.parse(text.matches("[0-9]{1,9}") ? text + "s" : text)
-                .orElseThrow(() -> new CliException(ExitCodes.USAGE, "--timeout: '" + text + "' " + Durations.HINT));
+                .orElseThrow(() -> CliException.usage("--timeout: '" + text + "' " + Durations.HINT));
         if (duration.isZero()) {
-            throw new CliException(ExitCodes.USAGE, "--timeout should be greater than 0");
+            throw CliException.usage("--timeout should be greater than 0");
         }
         return duration;
     }
@@ -169,7 +162,7 @@ abstract class ClientCommand extends CliCommand {
         Optional<Path> own = file("certificate", command -> command.certificate);
         Optional<Path> ownKey = file("key", command -> command.privateKey);
         if (own.isPresent() != ownKey.isPresent()) {
-            throw new CliException(ExitCodes.USAGE, "--certificate and --key belong together: give both");
+            throw CliException.usage("--certificate and --key belong together: give both");
         }
         return new ClientCredentials(authorization(), new HttpsFiles(file("ca", command -> command.ca), own, ownKey));
     }

@@ -3,7 +3,6 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,11 +73,10 @@ final class ClusterAddCommand extends WriteCommand {
     @Override
     public Integer call() {
         if (master.contains("@") && servers.isEmpty() && !discover) {
-            throw new CliException(
-                    ExitCodes.USAGE, "only monitored servers have a data centre: add --server or --discover");
+            throw CliException.usage("only monitored servers have a data centre: add --server or --discover");
         }
         if (discover && isJson() && !yes) {
-            throw new CliException(ExitCodes.USAGE, "--discover with JSON output needs --yes");
+            throw CliException.usage("--discover with JSON output needs --yes");
         }
         List<String> named = Stream.concat(Stream.of(master), servers.stream()).toList();
         RequestBody body = new RequestBody()
@@ -124,11 +122,10 @@ final class ClusterAddCommand extends WriteCommand {
                 console().printNote("warning: " + server + " was not probed; to include it, add --server " + server));
         List<String> found = printFound(response, monitored);
         if (found.size() < 2) {
-            throw new CliException(
-                    ExitCodes.REFUSED, "no replica was found; name the replicas with --server. Nothing changed");
+            throw CliException.refused("no replica was found; name the replicas with --server. Nothing changed");
         }
         if (!yes && !console().confirm("Monitor these " + found.size() + " servers of " + alias + "?")) {
-            throw new CliException(ExitCodes.REFUSED, "not confirmed; nothing changed");
+            throw CliException.refused("not confirmed; nothing changed");
         }
         return found;
     }

@@ -2,7 +2,6 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +39,7 @@ final class ClusterCommand {
         public Integer call() {
             JsonNode clusters = api().get("/v1/clusters" + (consistent ? "?consistent=true" : ""));
             noteAge(clusters);
-            if (!printedAsJson(clusters)) {
+            return print(clusters, () -> {
                 Table table = new Table(
                         List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "READINESS", "STATE", "CONDITION"),
                         "STATE");
@@ -53,8 +52,7 @@ final class ClusterCommand {
                         cluster.path("severity").asText(cluster.hasNonNull("monitoring") ? "unknown" : "unmonitored"),
                         condition(cluster)));
                 print(table);
-            }
-            return ExitCodes.DONE;
+            });
         }
 
         private static String readiness(JsonNode readiness) {

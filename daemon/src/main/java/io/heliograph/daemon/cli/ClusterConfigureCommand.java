@@ -1,7 +1,6 @@
 package io.heliograph.daemon.cli;
 
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -100,7 +99,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .replacement("prefer", prefer)
                 .put("sameDcOnly", sameDcOnly);
         if (body.text().equals("{}")) {
-            throw new CliException(ExitCodes.USAGE, "no setting given; see heliograph cluster configure --help");
+            throw CliException.usage("no setting given; see heliograph cluster configure --help");
         }
         return write(
                 "PATCH", ClusterCommand.path(alias), body.flag("force", force).text());

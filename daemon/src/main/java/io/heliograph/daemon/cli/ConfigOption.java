@@ -1,7 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.ConfigurationLoader;
@@ -18,22 +16,11 @@ final class ConfigOption {
     Path file = Path.of(System.getenv().getOrDefault("HELIOGRAPH_CONFIG", "/etc/heliograph/heliograph.yaml"));
 
     /**
-     * @throws CliException with all problems, one line each
-     */
-    Configuration load() {
-        try {
-            return reload();
-        } catch (ConfigurationException e) {
-            throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /**
-     * Reads the file again.
+     * Reads the file.
      *
      * @throws ConfigurationException with all problems
      */
-    Configuration reload() throws ConfigurationException {
+    Configuration load() throws ConfigurationException {
         return ConfigurationLoader.load(file, System.getenv());
     }
 }

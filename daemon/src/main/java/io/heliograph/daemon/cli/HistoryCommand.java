@@ -2,7 +2,6 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +38,7 @@ final class HistoryCommand extends ClientCommand {
         if (found.isEmpty() && alias != null) {
             api().get(ClusterCommand.path(alias)); // fails for a mistyped alias
         }
-        if (!printedAsJson(found)) {
+        return print(found, () -> {
             Table table = new Table(List.of("TIME", "CLUSTER", "KIND", "OLD MASTER", "NEW MASTER", "BY", "REASON"));
             found.forEach(change -> table.row(
                     change.path("time").asText(),
@@ -58,7 +57,6 @@ final class HistoryCommand extends ClientCommand {
                     ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));
                 }
             }
-        }
-        return ExitCodes.DONE;
+        });
     }
 }

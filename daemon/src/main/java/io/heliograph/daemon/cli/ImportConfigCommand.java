@@ -48,7 +48,7 @@ final class ImportConfigCommand extends CliCommand {
     String group = "masters";
 
     @Override
-    public Integer call() {
+    public Integer call() throws ConfigurationException {
         OrchestratorImport.Result result = read();
         StringBuilder text = new StringBuilder("# Converted from orchestrator's configuration. Check these notes:\n");
         result.notes().forEach(note -> text.append("#   ").append(note).append('\n'));
@@ -76,27 +76,27 @@ final class ImportConfigCommand extends CliCommand {
         return ExitCodes.DONE;
     }
 
-    private OrchestratorImport.Result read() {
+    private OrchestratorImport.Result read() throws ConfigurationException {
         try {
             return OrchestratorImport.run(file.toString(), Files.readString(file), group);
-        } catch (ConfigurationException e) {
-            throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
+
         } catch (NoSuchFileException e) {
-            throw new CliException(ExitCodes.USAGE, file + ": there is no such file");
+            throw CliException.usage(file + ": there is no such file");
         } catch (CharacterCodingException e) {
-            throw new CliException(ExitCodes.USAGE, file + ": is not UTF-8 text");
+            throw CliException.usage(file + ": is not UTF-8 text");
         } catch (IOException e) {
-            throw new CliException(
-                    ExitCodes.USAGE, file + ": cannot be read: " + e.getClass().getSimpleName());
+            throw CliException.usage(file + ": cannot be read: " + e.getClass().getSimpleName());
         }
     }
 
     private static void write(Path target, String text, OrchestratorImport.Result result) {
         Path tokens = target.resolveSibling("tokens.yaml");
         Tokens known = result.tokens();
-        for (Path each : files(target, result, known == null ? List.of() : List.of(tokens))) {
+        List<Path> files = new ArrayList<>(known == null ? List.of(target) : List.of(tokens, target));
+        result.secrets().keySet().stream().sorted().map(target::resolveSibling).forEach(files::add);
+        for (Path each : files) {
             if (Files.exists(each)) {
-                throw new CliException(ExitCodes.REFUSED, each + " already exists; nothing was written");
+                throw CliException.refused(each + " already exists; nothing was written");
             }
         }
         try {
@@ -108,14 +108,7 @@ final class ImportConfigCommand extends CliCommand {
             }
             Files.writeString(target, text);
         } catch (IOException e) {
-            throw new CliException(ExitCodes.REFUSED, "cannot write to the directory of " + target + ": " + e);
+            throw CliException.refused("cannot write to the directory of " + target + ": " + e);
         }
-    }
-
-    private static List<Path> files(Path target, OrchestratorImport.Result result, List<Path> more) {
-        List<Path> files = new ArrayList<>(more);
-        files.add(target);
-        result.secrets().keySet().stream().sorted().map(target::resolveSibling).forEach(files::add);
-        return files;
     }
 }

@@ -3,7 +3,6 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Deployment;
 import io.heliograph.daemon.config.Deployment.Node;
@@ -67,21 +66,20 @@ final class InitCommand extends CliCommand {
             deployment = Deployment.of(group, nodes, dataDir);
             created = deployment.write(target, renew);
         } catch (IllegalArgumentException | ConfigurationException e) {
-            throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
+            throw CliException.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            throw new CliException(ExitCodes.REFUSED, "cannot create the files in " + target + ": " + e);
+            throw CliException.refused("cannot create the files in " + target + ": " + e);
         }
         List<String> ids = created.stream().map(Node::id).toList();
         List<String> next = next(target, deployment.nodes(), created);
         ObjectNode output = ApiClient.object().put("directory", target.toString());
         output.set("created", ApiClient.texts(ids));
         output.set("next", ApiClient.texts(next));
-        if (!printedAsJson(output)) {
+        return print(output, () -> {
             printLine(target + ": " + (ids.isEmpty() ? "no new node" : "created " + String.join(", ", ids))
                     + (renew ? ", renewed all certificates" : ""));
             next.forEach(line -> printLine("  " + line));
-        }
-        return ExitCodes.DONE;
+        });
     }
 
     /** The next commands, each with a comment. */

@@ -2,7 +2,6 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.text.SafeText;
 import java.util.Arrays;
@@ -44,11 +43,10 @@ final class KvCommand {
         public Integer call() {
             JsonNode entry = api().get(path(key) + (consistent ? "?consistent=true" : ""));
             noteAge(entry);
-            if (!printedAsJson(entry)) {
+            return print(entry, () -> {
                 String value = entry.path("value").asText();
                 out().println(console().environment().outIsTerminal() ? SafeText.lines(value) : value);
-            }
-            return ExitCodes.DONE;
+            });
         }
     }
 
@@ -105,11 +103,10 @@ final class KvCommand {
                     + (store == null ? "" : "&store=" + ApiClient.encoded(store));
             JsonNode entries = api().get(query);
             noteAge(entries);
-            if (!printedAsJson(entries)) {
-                entries.forEach(entry -> printLine(
-                        entry.path("key").asText() + " = " + entry.path("value").asText()));
-            }
-            return ExitCodes.DONE;
+            return print(
+                    entries,
+                    () -> entries.forEach(entry -> printLine(entry.path("key").asText() + " = "
+                            + entry.path("value").asText())));
         }
     }
 }

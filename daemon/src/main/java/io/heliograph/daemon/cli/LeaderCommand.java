@@ -22,10 +22,8 @@ final class LeaderCommand extends ClientCommand {
         if (!hasLeader(node)) {
             throw new CliException(ExitCodes.NOT_REACHABLE, "there is no leader");
         }
-        if (!printedAsJson(leader)) {
-            printLine(leader.path("id").asText() + " " + leader.path("http").asText());
-        }
-        return ExitCodes.DONE;
+        return print(
+                leader, leader.path("id").asText() + " " + leader.path("http").asText());
     }
 
     private static boolean hasLeader(JsonNode node) {
@@ -46,10 +44,7 @@ final class LeaderCommand extends ClientCommand {
         public Integer call() {
             JsonNode response =
                     api().call("POST", "/v1/leader", ApiClient.object().put("to", to));
-            if (!printedAsJson(response)) {
-                printLine(response.path("leader").asText() + " is the leader");
-            }
-            return ExitCodes.DONE;
+            return print(response, response.path("leader").asText() + " is the leader");
         }
     }
 }

@@ -8,8 +8,10 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StandardOutput;
+import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Suggestion;
 import io.heliograph.daemon.config.Version;
+import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -135,8 +137,7 @@ public final class Main extends ClientCommand {
         Console console = new Console(out, err, CliEnvironment.ofProcess());
         int exitCode = run(arguments, console);
         if (out.checkError() && output.isIncomplete() && exitCode == ExitCodes.DONE) {
-            console.printError(
-                    new CliException(ExitCodes.REFUSED, "the command succeeded, but the output could not be written"));
+            console.printError(CliException.refused("the command succeeded, but the output could not be written"));
             exitCode = ExitCodes.REFUSED;
         }
         System.exit(exitCode);
@@ -146,8 +147,8 @@ public final class Main extends ClientCommand {
         console.json(asksForJson(arguments));
         for (String argument : arguments) {
             if (argument.indexOf(REPLACEMENT) >= 0) {
-                console.printError(new CliException(
-                        ExitCodes.USAGE, "cannot decode '" + argument + "' in this locale; set LC_ALL=C.UTF-8"));
+                console.printError(
+                        CliException.usage("cannot decode '" + argument + "' in this locale; set LC_ALL=C.UTF-8"));
                 return ExitCodes.USAGE;
             }
         }
@@ -196,15 +197,24 @@ public final class Main extends ClientCommand {
     }
 
     private static int failed(Exception failure, Object command, Console console) {
-        CliException known = failure instanceof CliException expected
-                ? expected
-                : new CliException(ExitCodes.REFUSED, "unexpected error: " + failure);
+        CliException known = explain(failure);
         if (command instanceof CliCommand cli) {
             cli.applyOutputFormat();
             known = new CliException(known.exitCode(), cli.withOptionNames(known.message()), known.response());
         }
         console.printError(known);
         return known.exitCode();
+    }
+
+    private static CliException explain(Exception failure) {
+        if (failure instanceof CliException known) {
+            return known;
+        } else if (failure instanceof ConfigurationException) {
+            return CliException.usage(String.valueOf(failure.getMessage()));
+        } else if (failure instanceof StartupException startup) {
+            return new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
+        }
+        return CliException.refused("unexpected error: " + failure);
     }
 
     private static int invalidUsage(ParameterException failure, Console console) {
@@ -215,8 +225,7 @@ public final class Main extends ClientCommand {
                 .findFirst()
                 .flatMap(word -> suggestion(command.getCommandSpec(), word.split("=", 2)[0]))
                 .orElse(String.valueOf(failure.getMessage()));
-        console.printError(new CliException(
-                ExitCodes.USAGE,
+        console.printError(CliException.usage(
                 SafeText.line(message) + (message.endsWith("?") ? " See " : "; see ") + name + " --help"));
         return ExitCodes.USAGE;
     }
@@ -272,11 +281,10 @@ public final class Main extends ClientCommand {
     @Override
     public Integer call() {
         if (command == null) {
-            throw new CliException(ExitCodes.USAGE, "missing command; see heliograph --help");
+            throw CliException.usage("missing command; see heliograph --help");
         }
         if (auth != null) {
-            throw new CliException(
-                    ExitCodes.USAGE,
+            throw CliException.usage(
                     "-b is not supported, because other users could read the password; set ORCHESTRATOR_AUTH_USER and"
                             + " ORCHESTRATOR_AUTH_PASSWORD, or use --token-file");
         }
@@ -306,15 +314,11 @@ public final class Main extends ClientCommand {
     @Override
     Optional<String> fallbackAuthorization() {
         CliEnvironment environment = console.environment();
-        return command == null
-                ? Optional.empty()
-                : environment
-                        .variable("ORCHESTRATOR_AUTH_USER")
-                        .map(user -> ClientCredentials.basic(
-                                user,
-                                environment
-                                        .variable("ORCHESTRATOR_AUTH_PASSWORD")
-                                        .orElse("")));
+        String password = environment.variable("ORCHESTRATOR_AUTH_PASSWORD").orElse("");
+        return environment
+                .variable("ORCHESTRATOR_AUTH_USER")
+                .filter(user -> command != null)
+                .map(user -> ClientCredentials.basic(user, password));
     }
 
     /** Output of {@code --version}. */

@@ -3,7 +3,6 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -34,13 +33,6 @@ final class MemberCommand {
     abstract static class MemberSubcommand extends ClientCommand {
         @Parameters(paramLabel = "ID", description = "Node id, as in node.id.")
         String id = "";
-
-        Integer print(JsonNode response, String text) {
-            if (!printedAsJson(response)) {
-                printLine(text);
-            }
-            return ExitCodes.DONE;
-        }
     }
 
     /** Base class of the subcommands that set the addresses of a member. */
@@ -66,7 +58,7 @@ final class MemberCommand {
         @Override
         public Integer call() {
             JsonNode members = api().get(MEMBERS);
-            if (!printedAsJson(members)) {
+            return print(members, () -> {
                 Table table = new Table(List.of("ID", "RAFT", "HTTP", "VOTE"), "VOTE");
                 members.forEach(member -> table.row(
                         member.path("id").asText(),
@@ -74,8 +66,7 @@ final class MemberCommand {
                         member.path("http").asText(),
                         member.path("voting").asBoolean() ? "yes" : "not yet"));
                 print(table);
-            }
-            return ExitCodes.DONE;
+            });
         }
     }
 

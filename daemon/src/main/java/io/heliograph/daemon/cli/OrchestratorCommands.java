@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Reads use {@code /api}. Writes use {@code /v1}, because orchestrator's state-changing GETs are disabled by default, and their responses are
  * converted to those of {@code /api}. Only {@code -c api} sends every path as a GET.
  */
-final class OrchestratorCommands {
+record OrchestratorCommands(Main options) {
 
     static final String KNOWN = "submit-masters-to-kv-stores, raft-leader, raft-leader-hostname, raft-health,"
             + " raft-elect-leader, clusters, clusters-alias, all-clusters-masters, which-cluster, which-cluster-alias,"
@@ -54,12 +53,6 @@ final class OrchestratorCommands {
             "master",
             "audit-recovery");
 
-    private final Main options;
-
-    OrchestratorCommands(Main options) {
-        this.options = options;
-    }
-
     /**
      * Runs a command.
      *
@@ -85,28 +78,29 @@ final class OrchestratorCommands {
                     required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
             case "which-api" -> TextNode.valueOf(leadersEndpoint() + "/api");
             case "api" -> any(required(options.path, command, "--path"));
-            default -> throw new CliException(ExitCodes.USAGE, "-c supports " + KNOWN + ", not '" + command + "'");
+            default -> throw CliException.usage("-c supports " + KNOWN + ", not '" + command + "'");
         };
     }
 
     /** The output of orchestrator-client for a response. */
     List<String> lines(String command, JsonNode response) {
         return switch (command) {
-            case SUBMIT -> each(response.path("Details"))
+            case SUBMIT -> response.path("Details")
+                    .valueStream()
                     .map(entry -> entry.path("Key").asText() + ":"
                             + entry.path("Value").asText())
                     .toList();
             case "raft-leader", "raft-health", "which-api" -> List.of(response.asText());
             case "raft-leader-hostname" -> List.of(leaderHostname(response));
             case "raft-elect-leader" -> List.of(response.path("Details").asText());
-            case "clusters" -> each(response)
+            case "clusters" -> response.valueStream()
                     .map(cluster -> cluster.path("ClusterName").asText())
                     .toList();
-            case "clusters-alias" -> each(response)
+            case "clusters-alias" -> response.valueStream()
                     .map(cluster -> cluster.path("ClusterName").asText() + ","
                             + cluster.path("ClusterAlias").asText())
                     .toList();
-            case "all-clusters-masters", "which-cluster-instances" -> each(response)
+            case "all-clusters-masters", "which-cluster-instances" -> response.valueStream()
                     .map(OrchestratorCommands::key)
                     .toList();
             case "which-cluster" -> List.of(response.path("ClusterName").asText());
@@ -116,10 +110,6 @@ final class OrchestratorCommands {
             case "api" -> List.of(onOneLine(response));
             default -> List.of();
         };
-    }
-
-    private static Stream<JsonNode> each(JsonNode list) {
-        return StreamSupport.stream(list.spliterator(), false);
     }
 
     private static String key(JsonNode instance) {
@@ -161,14 +151,14 @@ final class OrchestratorCommands {
     /** Transfers leadership to the first voter whose id or address contains the hint. */
     private JsonNode electLeader(String hint) {
         ApiClient api = api();
-        String id = each(api.get("/v1/members"))
+        String id = api.get("/v1/members")
+                .valueStream()
                 .filter(member -> member.path("voting").asBoolean()
                         && Stream.of("id", "raft", "http")
                                 .anyMatch(field -> member.path(field).asText().contains(hint)))
                 .map(member -> member.path("id").asText())
                 .findFirst()
-                .orElseThrow(() ->
-                        new CliException(ExitCodes.REFUSED, "Cannot yield: no member with a vote is known as " + hint));
+                .orElseThrow(() -> CliException.refused("Cannot yield: no member with a vote is known as " + hint));
         try {
             api.call("POST", "/v1/leader", ApiClient.object().put("to", id));
         } catch (CliException e) {
@@ -269,7 +259,7 @@ final class OrchestratorCommands {
 
     private static String required(@Nullable String value, String command, String option) {
         if (value == null || value.isEmpty()) {
-            throw new CliException(ExitCodes.USAGE, "-c " + command + " needs " + option);
+            throw CliException.usage("-c " + command + " needs " + option);
         }
         return value;
     }

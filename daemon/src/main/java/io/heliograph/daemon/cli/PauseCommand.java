@@ -23,8 +23,7 @@ abstract class PauseCommand extends WriteCommand {
     final int writeMaintenance(String method, String server, String body) {
         JsonNode clusters = api().get("/v1/clusters?server=" + ApiClient.encoded(server));
         if (clusters.isEmpty()) {
-            throw new CliException(
-                    ExitCodes.REFUSED,
+            throw CliException.refused(
                     "no monitored cluster has the server " + server + "; see heliograph cluster show");
         }
         for (JsonNode cluster : clusters) {
@@ -121,13 +120,12 @@ abstract class PauseCommand extends WriteCommand {
         @Override
         public Integer call() {
             if (alias != null && server != null) {
-                throw new CliException(ExitCodes.USAGE, "give either ALIAS or --server, not both");
+                throw CliException.usage("give either ALIAS or --server, not both");
             }
             if (alias != null
                     && alias.contains(":")
                     && api().find(ClusterCommand.path(alias)).isMissingNode()) {
-                throw new CliException(
-                        ExitCodes.USAGE,
+                throw CliException.usage(
                         alias + " is no cluster; to end the maintenance of a server, use --server " + alias);
             }
             return server == null ? writePause("DELETE", alias, "") : writeMaintenance("DELETE", server, "");

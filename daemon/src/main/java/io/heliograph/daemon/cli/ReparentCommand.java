@@ -201,20 +201,19 @@ abstract class ReparentCommand extends ClientCommand {
         /** Shows the result of a dry run, and pins its candidate, so that only the confirmed server can be promoted. */
         private void confirm() {
             if (!console().environment().isInteractive() || isJson()) {
-                throw new CliException(
-                        ExitCodes.USAGE,
+                throw CliException.usage(
                         "a failover can lose writes, and needs --yes without a terminal or with JSON output; preview it with --dry-run");
             }
             JsonNode plan = send(true);
             if (!plan.path("blockers").isEmpty()) {
-                throw new CliException(ExitCodes.REFUSED, blocked(plan));
+                throw CliException.refused(blocked(plan));
             }
             print(plan, true);
             candidate = plan.path("to").asText();
             if (!console()
                     .confirm("Writes that " + plan.path("from").asText() + " still accepts will be lost. Promote "
                             + candidate + "?")) {
-                throw new CliException(ExitCodes.REFUSED, "not confirmed; nothing changed");
+                throw CliException.refused("not confirmed; nothing changed");
             }
         }
 

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.cli;
 
 import io.heliograph.daemon.Daemon;
-import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.node.Systemd;
 import java.security.Security;
@@ -24,7 +24,7 @@ final class ServerCommand implements Callable<Integer> {
     ConfigOption config = new ConfigOption();
 
     @Override
-    public Integer call() throws InterruptedException {
+    public Integer call() throws ConfigurationException, StartupException, InterruptedException {
         Configuration configuration = config.load();
         // close idle connections before the other node does, after 30 s: a write on a closing connection could get lost
         System.setProperty("jdk.httpclient.keepalive.timeout", "15");
@@ -33,12 +33,7 @@ final class ServerCommand implements Callable<Integer> {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
-        Daemon daemon;
-        try {
-            daemon = Daemon.start(configuration, config.file, config::reload);
-        } catch (StartupException e) {
-            throw new CliException(e.exitCode(), String.valueOf(e.getMessage()));
-        }
+        Daemon daemon = Daemon.start(configuration, config.file, config::load);
         Systemd.ready();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()

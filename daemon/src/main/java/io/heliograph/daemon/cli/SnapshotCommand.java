@@ -6,6 +6,7 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
@@ -41,11 +42,9 @@ final class SnapshotCommand {
         @Override
         public Integer call() {
             JsonNode response = api().call("POST", "/v1/snapshots", "");
-            if (!printedAsJson(response)) {
-                out().println("snapshot at index "
-                        + response.path("snapshotIndex").asLong());
-            }
-            return ExitCodes.DONE;
+            return print(
+                    response,
+                    "snapshot at index " + response.path("snapshotIndex").asLong());
         }
     }
 
@@ -65,16 +64,14 @@ final class SnapshotCommand {
             try {
                 Files.write(file, bytes, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
             } catch (FileAlreadyExistsException e) {
-                throw new CliException(ExitCodes.REFUSED, file + " already exists; nothing was written");
+                throw CliException.refused(file + " already exists; nothing was written");
             } catch (IOException e) {
-                throw new CliException(ExitCodes.REFUSED, file + " cannot be written: " + e);
+                throw CliException.refused(file + " cannot be written: " + e);
             }
             ObjectNode saved = ApiClient.object().put("file", file.toString()).put("bytes", bytes.length);
-            if (!printedAsJson(saved)) {
-                printLine(
-                        bytes.length + " bytes of node " + response.path("node").asText() + " saved to " + file);
-            }
-            return ExitCodes.DONE;
+            return print(
+                    saved,
+                    bytes.length + " bytes of node " + response.path("node").asText() + " saved to " + file);
         }
     }
 
@@ -96,7 +93,7 @@ final class SnapshotCommand {
             try {
                 contents = Recovery.inspect(group, file);
             } catch (IOException e) {
-                throw new CliException(ExitCodes.REFUSED, file + ": " + e.getMessage());
+                throw CliException.refused(file + ": " + e.getMessage());
             }
             ObjectNode shown = ApiClient.object()
                     .put("group", group)
@@ -108,7 +105,7 @@ final class SnapshotCommand {
             shown.put("clusters", contents.clusters())
                     .put("keys", contents.keys())
                     .put("history", contents.failovers());
-            if (!printedAsJson(shown)) {
+            return print(shown, () -> {
                 printLine("group      " + group);
                 printLine("index      " + contents.index() + " of term " + contents.term());
                 printLine("epoch      " + contents.epoch());
@@ -117,8 +114,7 @@ final class SnapshotCommand {
                 printLine("clusters   " + contents.clusters());
                 printLine("keys       " + contents.keys());
                 printLine("history    " + contents.failovers());
-            }
-            return ExitCodes.DONE;
+            });
         }
     }
 
@@ -164,25 +160,18 @@ final class SnapshotCommand {
         boolean allowSplitBrain;
 
         @Override
-        public Integer call() {
+        public Integer call() throws ConfigurationException, StartupException {
             Configuration configuration = config.load();
             if (!group.equals(configuration.group())) {
-                throw new CliException(
-                        ExitCodes.USAGE,
-                        "the configuration belongs to group '" + configuration.group() + "', not '" + group
-                                + "'; nothing was changed");
+                throw CliException.usage("the configuration belongs to group '" + configuration.group() + "', not '"
+                        + group + "'; nothing was changed");
             }
-            Recovery.Report report;
-            try {
-                Path file = origin.file;
-                report = file == null
-                        ? Recovery.fromSurvivor(configuration, allowSplitBrain)
-                        : Recovery.fromFile(configuration, file, allowSplitBrain);
-            } catch (StartupException e) {
-                throw new CliException(e.exitCode(), String.valueOf(e.getMessage()));
-            }
+            Path file = origin.file;
+            Recovery.Report report = file == null
+                    ? Recovery.fromSurvivor(configuration, allowSplitBrain)
+                    : Recovery.fromFile(configuration, file, allowSplitBrain);
             print(configuration.node().id(), report);
-            if (origin.file != null) {
+            if (file != null) {
                 console().printNote("tokens that were revoked after the snapshot are valid again: revoke them again");
             }
             return ExitCodes.DONE;

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
@@ -129,13 +130,9 @@ final class StatusCommand extends ClientCommand {
     }
 
     private static boolean hasLeader(JsonNode nodes) {
-        for (JsonNode node : nodes) {
-            if (node.path("role").asText().equals("leader")
-                    && node.path("hasQuorum").asBoolean()) {
-                return true;
-            }
-        }
-        return false;
+        return nodes.valueStream()
+                .anyMatch(node -> node.path("role").asText().equals("leader")
+                        && node.path("hasQuorum").asBoolean());
     }
 
     private void printNodes(JsonNode nodes) {
@@ -167,8 +164,7 @@ final class StatusCommand extends ClientCommand {
             }
             if (node.path("role").asText().equals("leader")
                     && !node.path("mastersWithoutAddress").isEmpty()) {
-                List<String> aliases = new ArrayList<>();
-                node.path("mastersWithoutAddress").forEach(alias -> aliases.add(alias.asText()));
+                List<String> aliases = ApiClient.strings(node.path("mastersWithoutAddress"));
                 printLine("masters without an IP address: " + String.join(", ", aliases)
                         + "; when their hosts can be resolved, run 'heliograph submit'");
             }

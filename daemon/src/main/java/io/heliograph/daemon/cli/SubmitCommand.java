@@ -1,6 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.cli.client.ApiClient;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -18,7 +17,6 @@ final class SubmitCommand extends WriteCommand {
 
     @Override
     public Integer call() {
-        String path = alias == null ? "/v1/submit" : "/v1/clusters/" + ApiClient.encoded(alias) + "/submit";
-        return write("POST", path, "");
+        return write("POST", (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/submit", "");
     }
 }

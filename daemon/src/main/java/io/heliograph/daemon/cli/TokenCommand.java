@@ -42,7 +42,7 @@ final class TokenCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        throw new CliException(ExitCodes.USAGE, "missing command; see heliograph token --help");
+        throw CliException.usage("missing command; see heliograph token --help");
     }
 
     /** Base class of the subcommands. */
@@ -55,23 +55,11 @@ final class TokenCommand implements Callable<Integer> {
         @Nullable
         Path file;
 
-        static String joined(JsonNode texts) {
-            return String.join(" ", ApiClient.strings(texts));
-        }
-
-        static Tokens read(Path file) {
-            try {
-                return TokensFile.read(file);
-            } catch (ConfigurationException e) {
-                throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
-            }
-        }
-
         static void write(Path file, Map<String, Token> tokens, Tokens before) {
             try {
                 TokensFile.write(file, new Tokens(tokens, before.certificates()));
             } catch (IOException e) {
-                throw new CliException(ExitCodes.REFUSED, "cannot write " + file + ": " + e.getMessage());
+                throw CliException.refused("cannot write " + file + ": " + e.getMessage());
             }
         }
     }
@@ -116,17 +104,16 @@ final class TokenCommand implements Callable<Integer> {
         Path secretFile;
 
         @Override
-        public Integer call() {
+        public Integer call() throws ConfigurationException {
             Role given = Role.of(role)
-                    .orElseThrow(() -> new CliException(
-                            ExitCodes.USAGE, "--role should be read, write or admin, not '" + role + "'"));
+                    .orElseThrow(() -> CliException.usage("--role should be read, write or admin, not '" + role + "'"));
             try {
                 TokensFile.checkName(name);
             } catch (IllegalArgumentException e) {
-                throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
+                throw CliException.usage(String.valueOf(e.getMessage()));
             }
             if (!clusters.stream().allMatch(TokensFile::isClusterPattern)) {
-                throw new CliException(ExitCodes.USAGE, "--cluster " + TokensFile.CLUSTER_PATTERN_HINT);
+                throw CliException.usage("--cluster " + TokensFile.CLUSTER_PATTERN_HINT);
             }
             String secret = passwordFile == null ? SecretHash.generate() : password(passwordFile);
             SecretHash hash = passwordFile == null ? SecretHash.ofGenerated(secret) : SecretHash.ofPassword(secret);
@@ -143,27 +130,22 @@ final class TokenCommand implements Callable<Integer> {
 
         /** Sends only the hash: the secret never leaves this machine. */
         private void createInGroup(Role given, SecretHash hash) {
-            ObjectNode body = ApiClient.object()
+            RequestBody body = new RequestBody()
                     .put("name", name)
                     .put("role", given.word())
-                    .put("hash", hash.toString());
-            if (!clusters.isEmpty()) {
-                body.set("clusters", ApiClient.texts(clusters));
-            }
-            if (expiresIn != null) {
-                body.put("expiresIn", expiresIn);
-            }
-            api().call("POST", PATH, body);
+                    .put("hash", hash.toString())
+                    .list("clusters", clusters)
+                    .put("expiresIn", expiresIn);
+            api().call("POST", PATH, body.text());
         }
 
-        private void createInFile(Path target, Token token) {
+        private void createInFile(Path target, Token token) throws ConfigurationException {
             if (expiresIn != null) {
-                throw new CliException(ExitCodes.USAGE, "--expires-in: tokens in a file do not expire");
+                throw CliException.usage("--expires-in: tokens in a file do not expire");
             }
-            Tokens before = Files.exists(target) ? read(target) : Tokens.NONE;
+            Tokens before = Files.exists(target) ? TokensFile.read(target) : Tokens.NONE;
             if (before.tokens().containsKey(name)) {
-                throw new CliException(
-                        ExitCodes.REFUSED,
+                throw CliException.refused(
                         target + " already has a token '" + name + "'; revoke it first, or choose another name");
             }
             Map<String, Token> tokens = new TreeMap<>(before.tokens());
@@ -182,7 +164,7 @@ final class TokenCommand implements Callable<Integer> {
             try {
                 SecretFileWriter.write(secretFile, bearer + "\n");
             } catch (IOException e) {
-                throw new CliException(ExitCodes.REFUSED, "cannot write " + secretFile + ": " + e.getMessage());
+                throw CliException.refused("cannot write " + secretFile + ": " + e.getMessage());
             }
         }
 
@@ -190,12 +172,11 @@ final class TokenCommand implements Callable<Integer> {
             try {
                 String password = Files.readString(file).strip();
                 if (password.length() < 12) {
-                    throw new CliException(
-                            ExitCodes.REFUSED, "the password in " + file + " has fewer than 12 characters");
+                    throw CliException.refused("the password in " + file + " has fewer than 12 characters");
                 }
                 return password;
             } catch (IOException e) {
-                throw new CliException(ExitCodes.USAGE, "cannot read " + file + ": " + e);
+                throw CliException.usage("cannot read " + file + ": " + e);
             }
         }
     }
@@ -203,21 +184,22 @@ final class TokenCommand implements Callable<Integer> {
     @Command(name = "list", description = "List the tokens.", footer = "heliograph token list")
     static final class ListAll extends TokenSubcommand {
         @Override
-        public Integer call() {
-            JsonNode tokens = file == null ? api().get(PATH) : inFile(read(file));
-            if (!printedAsJson(tokens)) {
+        public Integer call() throws ConfigurationException {
+            JsonNode tokens = file == null ? api().get(PATH) : inFile(TokensFile.read(file));
+            return print(tokens, () -> {
                 Table table = new Table(List.of("NAME", "ROLE", "CLUSTERS", "EXPIRES", "KNOWN FROM"));
                 tokens.forEach(token -> table.row(
                         token.path("name").asText(),
                         token.path("role").asText(),
-                        token.path("clusters").isEmpty() ? "all" : joined(token.path("clusters")),
+                        token.path("clusters").isEmpty()
+                                ? "all"
+                                : String.join(" ", ApiClient.strings(token.path("clusters"))),
                         token.path("expired").asBoolean()
                                 ? "expired"
                                 : token.path("expires").asText("never"),
                         token.path("inFile").asBoolean() ? "tokens file" : "group"));
                 print(table);
-            }
-            return ExitCodes.DONE;
+            });
         }
 
         private static ArrayNode inFile(Tokens known) {
@@ -248,22 +230,23 @@ final class TokenCommand implements Callable<Integer> {
         String name = "";
 
         @Override
-        public Integer call() {
+        public Integer call() throws ConfigurationException {
             if (file == null) {
                 JsonNode revoked = api().call("DELETE", PATH + "/" + ApiClient.encoded(name), "");
                 if (!revoked.path("notAsked").isEmpty()) {
                     console()
                             .printNote(
                                     "revoked; but these nodes did not respond, and their tokens files may have another token '"
-                                            + name + "': " + joined(revoked.path("notAsked"))
+                                            + name + "': "
+                                            + String.join(" ", ApiClient.strings(revoked.path("notAsked")))
                                             + "; repeat the command when they are up");
                 }
                 return ExitCodes.DONE;
             }
-            Tokens before = read(file);
+            Tokens before = TokensFile.read(file);
             Map<String, Token> tokens = new TreeMap<>(before.tokens());
             if (tokens.remove(name) == null) {
-                throw new CliException(ExitCodes.REFUSED, file + " has no token '" + name + "'");
+                throw CliException.refused(file + " has no token '" + name + "'");
             }
             write(file, tokens, before);
             return ExitCodes.DONE;

@@ -7,11 +7,9 @@ import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.config.Durations;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
@@ -109,8 +107,7 @@ abstract class WriteCommand extends ClientCommand {
     }
 
     private void printDelivered(JsonNode response) {
-        Set<String> unreachable = new HashSet<>();
-        response.path("unreachable").forEach(id -> unreachable.add(id.asText()));
+        List<String> unreachable = ApiClient.strings(response.path("unreachable"));
         Table table = new Table(List.of("NODE", "STORE", "DELIVERED"), "DELIVERED");
         response.path("delivered").properties().forEach(node -> {
             String id = node.getKey();

@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,9 +76,7 @@ public final class ApiClient {
 
     /** The items of a JSON array as text; empty for a missing node. */
     public static List<String> strings(JsonNode array) {
-        return StreamSupport.stream(array.spliterator(), false)
-                .map(JsonNode::asText)
-                .toList();
+        return array.valueStream().map(JsonNode::asText).toList();
     }
 
     /** Encodes one path segment or query value. */
@@ -173,7 +170,7 @@ public final class ApiClient {
                 failure = last.failure;
             }
         }
-        throw failure == null ? new CliException(ExitCodes.USAGE, "no endpoint given") : summary(candidates, failure);
+        throw failure == null ? CliException.usage("no endpoint given") : summary(candidates, failure);
     }
 
     private static CliException summary(List<Endpoint> candidates, CliException failure) {

@@ -2,7 +2,6 @@ package io.heliograph.daemon.cli.client;
 
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.ConfigurationSource;
 import io.heliograph.daemon.config.Section;
@@ -39,7 +38,7 @@ public final class CliSettings {
             try {
                 settings.read(file.get(), environment.home());
             } catch (ConfigurationException e) {
-                throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
+                throw CliException.usage(String.valueOf(e.getMessage()));
             }
         }
         return settings;

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.HttpsFiles;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -36,8 +35,7 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
         String trimmed = token.strip();
         boolean isWord = trimmed.chars().allMatch(c -> c > ' ' && c < 0x7f);
         if (trimmed.isEmpty() || !isWord || trimmed.length() > MAX_TOKEN_CHARS) {
-            throw new CliException(
-                    ExitCodes.USAGE,
+            throw CliException.usage(
                     origin + (trimmed.isEmpty() ? " is empty" : " should contain one token and nothing else"));
         }
         return "Bearer " + trimmed;
@@ -47,18 +45,17 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
     public static String bearer(Path file, String origin) {
         try {
             if (Files.size(file) > MAX_TOKEN_FILE_BYTES) {
-                throw new CliException(ExitCodes.USAGE, origin + ": " + file + " is too large for a token");
+                throw CliException.usage(origin + ": " + file + " is too large for a token");
             }
             return bearer(Files.readString(file, StandardCharsets.UTF_8), origin + ": " + file);
         } catch (NoSuchFileException e) {
-            throw new CliException(ExitCodes.USAGE, origin + ": there is no file " + file);
+            throw CliException.usage(origin + ": there is no file " + file);
         } catch (AccessDeniedException e) {
-            throw new CliException(ExitCodes.USAGE, origin + ": cannot read " + file + ": permission denied");
+            throw CliException.usage(origin + ": cannot read " + file + ": permission denied");
         } catch (CharacterCodingException e) {
-            throw new CliException(
-                    ExitCodes.USAGE, origin + ": " + file + " should contain one token and nothing else");
+            throw CliException.usage(origin + ": " + file + " should contain one token and nothing else");
         } catch (IOException e) {
-            throw new CliException(ExitCodes.USAGE, origin + ": cannot read " + file + ": " + e.getMessage());
+            throw CliException.usage(origin + ": cannot read " + file + ": " + e.getMessage());
         }
     }
 

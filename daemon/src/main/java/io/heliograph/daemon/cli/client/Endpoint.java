@@ -1,7 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.net.URI;
 import java.util.regex.Pattern;
 import okhttp3.HttpUrl;
@@ -30,8 +29,7 @@ public record Endpoint(String base) {
         }
         URI uri = uri(base, text);
         if (uri.getRawUserInfo() != null) {
-            throw new CliException(
-                    ExitCodes.USAGE,
+            throw CliException.usage(
                     "user and password are not allowed in the URL of an endpoint, because other users could read them;"
                             + " use --token-file or HELIOGRAPH_TOKEN_FILE");
         }
@@ -53,7 +51,7 @@ public record Endpoint(String base) {
     }
 
     private static CliException invalid(String text) {
-        return new CliException(ExitCodes.USAGE, "'" + text + "' is not a URL like http://127.0.0.1:3000");
+        return CliException.usage("'" + text + "' is not a URL like http://127.0.0.1:3000");
     }
 
     /**
@@ -63,12 +61,12 @@ public record Endpoint(String base) {
      */
     HttpUrl at(String path) {
         if (DOT_SEGMENT.matcher(path).lookingAt()) {
-            throw new CliException(ExitCodes.USAGE, "'.' and '..' are not valid names: " + path);
+            throw CliException.usage("'.' and '..' are not valid names: " + path);
         }
         try {
             return HttpUrl.get(URI.create(base + path).toString());
         } catch (IllegalArgumentException e) {
-            throw new CliException(ExitCodes.USAGE, "'" + path + "' is not a valid URL path");
+            throw CliException.usage("'" + path + "' is not a valid URL path");
         }
     }
 

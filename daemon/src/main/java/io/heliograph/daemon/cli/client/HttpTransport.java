@@ -1,7 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
@@ -168,7 +167,7 @@ final class HttpTransport {
             try {
                 tls = credentials.files().context(Instant.now());
             } catch (IOException e) {
-                throw new CliException(ExitCodes.USAGE, String.valueOf(e.getMessage()));
+                throw CliException.usage(String.valueOf(e.getMessage()));
             }
         }
         return tls;

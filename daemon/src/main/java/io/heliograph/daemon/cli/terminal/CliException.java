@@ -30,6 +30,16 @@ public final class CliException extends RuntimeException {
         this.response = response;
     }
 
+    /** With the exit code {@link ExitCodes#USAGE}. */
+    public static CliException usage(String message) {
+        return new CliException(ExitCodes.USAGE, message);
+    }
+
+    /** With the exit code {@link ExitCodes#REFUSED}. */
+    public static CliException refused(String message) {
+        return new CliException(ExitCodes.REFUSED, message);
+    }
+
     /** A message with a heading, and one line per item below it. */
     public static String list(String heading, List<String> items) {
         return items.stream()

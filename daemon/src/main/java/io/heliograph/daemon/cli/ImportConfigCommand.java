@@ -79,7 +79,6 @@ final class ImportConfigCommand extends CliCommand {
     private OrchestratorImport.Result read() throws ConfigurationException {
         try {
             return OrchestratorImport.run(file.toString(), Files.readString(file), group);
-
         } catch (NoSuchFileException e) {
             throw CliException.usage(file + ": there is no such file");
         } catch (CharacterCodingException e) {

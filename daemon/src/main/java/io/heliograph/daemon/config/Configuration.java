@@ -116,11 +116,6 @@ public record Configuration(
         public Http {
             hosts = hosts.stream().map(host -> host.toLowerCase(Locale.ROOT)).collect(Collectors.toUnmodifiableSet());
         }
-
-        /** Without authentication and TLS. */
-        public Http(String listen, Duration requestTimeout) {
-            this(listen, requestTimeout, null, null, false, Set.of());
-        }
     }
 
     /**
@@ -175,9 +170,6 @@ public record Configuration(
             @Key(fallback = "info") LogLevel level,
             @Key Map<String, LogLevel> levels,
             @Key(fallback = "text") LogFormat format) {
-
-        /** The defaults. */
-        public static final Log DEFAULT = new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT);
 
         public Log {
             levels = Collections.unmodifiableMap(new TreeMap<>(levels));
@@ -347,12 +339,6 @@ public record Configuration(
             @Key(fallback = "repair") DriftPolicy drift,
             @Key(range = "1s to 86400s") Duration blankWithoutQuorum,
             @Key(block = Layout.class) KeyLayout layout) {
-
-        /** The defaults with another timeout. */
-        public static StoreOptions ofTimeout(Duration timeout) {
-            return new StoreOptions(
-                    timeout, Duration.ofMinutes(5), DriftPolicy.REPAIR, Duration.ZERO, KeyLayout.CLASSIC);
-        }
 
         /** A copy with this layout. */
         public StoreOptions withLayout(KeyLayout other) {

@@ -16,9 +16,6 @@ import java.util.Optional;
  */
 public record HttpsFiles(Optional<Path> ca, Optional<Path> certificate, Optional<Path> key) {
 
-    /** Java's default truststore, and no client certificate. */
-    public static final HttpsFiles NONE = new HttpsFiles(Optional.empty(), Optional.empty(), Optional.empty());
-
     /**
      * Creates a context that verifies the server's certificate. The caller must check its host name.
      *

@@ -3,6 +3,7 @@ package io.heliograph.daemon.config;
 import io.heliograph.net.HostPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.stream.Stream;
 
 /** Recognizes addresses that only this machine can reach. */
 public final class Loopback {
@@ -15,13 +16,8 @@ public final class Loopback {
      */
     public static boolean isLoopback(String listen) {
         try {
-            for (InetAddress address :
-                    InetAddress.getAllByName(HostPort.parse(listen).host())) {
-                if (!address.isLoopbackAddress()) {
-                    return false;
-                }
-            }
-            return true;
+            return Stream.of(InetAddress.getAllByName(HostPort.parse(listen).host()))
+                    .allMatch(InetAddress::isLoopbackAddress);
         } catch (UnknownHostException | IllegalArgumentException e) {
             return false;
         }

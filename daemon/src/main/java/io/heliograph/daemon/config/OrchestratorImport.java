@@ -318,28 +318,21 @@ public final class OrchestratorImport {
         String method = text("AuthenticationMethod", "");
         String user = text("HTTPAuthUser", "");
         String password = text("HTTPAuthPassword", "");
-        switch (method) {
-            case "" -> {
-                if (isTrue("UseSSL") && isTrue("UseMutualTLS")) {
-                    http.put("auth", auth(Map.of()));
-                    break;
-                }
-                http.put("auth", auth(Map.of()));
-                note("AuthenticationMethod", "is empty; create tokens with 'heliograph token create'");
-            }
-            case "basic", "multi" -> http.put("auth", basic(method, user, password));
-            default -> {
-                http.put("auth", auth(Map.of()));
-                note(
-                        "AuthenticationMethod",
-                        "'" + method + "' has no counterpart; create tokens with 'heliograph token create'");
-            }
+        boolean isBasic = method.equals("basic") || method.equals("multi");
+        tokens = new Tokens(isBasic ? basic(method, user, password) : Map.of(), Map.of());
+        if (method.isEmpty() && !(isTrue("UseSSL") && isTrue("UseMutualTLS"))) {
+            note("AuthenticationMethod", "is empty; create tokens with 'heliograph token create'");
+        } else if (!method.isEmpty() && !isBasic) {
+            note(
+                    "AuthenticationMethod",
+                    "'" + method + "' has no counterpart; create tokens with 'heliograph token create'");
         }
+        http.put("auth", map("tokens-file", "tokens.yaml"));
         tls(http);
         return http;
     }
 
-    private Map<String, Object> basic(String method, String user, String password) {
+    private Map<String, Tokens.Token> basic(String method, String user, String password) {
         Map<String, Tokens.Token> known = new LinkedHashMap<>();
         if (user.isEmpty() || password.isEmpty()) {
             note("HTTPAuthUser", "user or password is not set; create tokens with 'heliograph token create'");
@@ -357,12 +350,7 @@ public final class OrchestratorImport {
                     "AuthenticationMethod",
                     "'multi' allowed reads without a password; Heliograph requires a token with the role read");
         }
-        return auth(known);
-    }
-
-    private Map<String, Object> auth(Map<String, Tokens.Token> known) {
-        tokens = new Tokens(known, Map.of());
-        return map("tokens-file", "tokens.yaml");
+        return known;
     }
 
     private void tls(Map<String, Object> http) {

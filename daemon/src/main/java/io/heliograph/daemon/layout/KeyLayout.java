@@ -1,7 +1,6 @@
 package io.heliograph.daemon.layout;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Master;
 import io.heliograph.kv.Entry;
@@ -33,7 +32,6 @@ public final class KeyLayout {
     public static final int MAX_KEYS = 32;
 
     private static final Map<String, String> CLASSIC_KEYS = classicKeys();
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private record Line(KeyTemplate key, ValueTemplate value) {}
 
@@ -188,17 +186,14 @@ public final class KeyLayout {
     }
 
     private static String json(WriteSet set, @Nullable Master master) {
-        ObjectNode object = JSON.createObjectNode()
+        ObjectNode object = JsonNodeFactory.instance
+                .objectNode()
                 .put("master", master == null ? "" : master.address().toString())
                 .put("revision", set.revision().value());
         if (set.decidedAt() > 0) {
             object.put("time", Instant.ofEpochMilli(set.decidedAt()).toString());
         }
-        try {
-            return JSON.writeValueAsString(object);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write JSON", e);
-        }
+        return object.toString();
     }
 
     @Override

@@ -8,7 +8,6 @@ import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.OutputStreamAppender;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.LogFormat;
-import io.heliograph.daemon.config.Configuration.LogLevel;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -46,9 +45,10 @@ public final class Logging {
     public synchronized void apply(Configuration.Log log) {
         changed.forEach(name -> context.getLogger(name).setLevel(originalLevels.get(name)));
         changed.clear();
-        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(level(log.level()));
+        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
+                .setLevel(Level.valueOf(log.level().name()));
         log.levels().forEach((name, level) -> {
-            context.getLogger(name).setLevel(level(level));
+            context.getLogger(name).setLevel(Level.valueOf(level.name()));
             changed.add(name);
         });
         applyFormat(log.format());
@@ -63,16 +63,5 @@ public final class Logging {
                 lines.json(format == LogFormat.JSON);
             }
         }
-    }
-
-    private static Level level(LogLevel level) {
-        return switch (level) {
-            case ERROR -> Level.ERROR;
-            case WARN -> Level.WARN;
-            case INFO -> Level.INFO;
-            case DEBUG -> Level.DEBUG;
-            case TRACE -> Level.TRACE;
-            case OFF -> Level.OFF;
-        };
     }
 }

@@ -28,12 +28,9 @@ public final class AddressRefresher {
     }
 
     public void round() {
-        if (log.status().isLeader()) {
-            followNext();
+        if (!log.status().isLeader()) {
+            return;
         }
-    }
-
-    private void followNext() {
         List<String> aliases = state.get().clusters().all().stream()
                 .map(RegisteredCluster::alias)
                 .toList();

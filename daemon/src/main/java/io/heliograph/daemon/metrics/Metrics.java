@@ -60,8 +60,6 @@ public final class Metrics implements DeliveryMetrics {
         DRIFTED("heliograph.drift.found", "Write sets that a drift check found changed"),
         REPAIRED("heliograph.drift.repairs", "Drifted write sets that were repaired");
 
-        static final List<CounterKind> ALL = List.of(values());
-
         final String name;
         final String help;
 
@@ -302,7 +300,7 @@ public final class Metrics implements DeliveryMetrics {
     private synchronized void updateStores() {
         List<StoreStatus> now = stores.get();
         // Start each counter at 0: Prometheus does not see the increase of a counter that first appears with 1
-        now.forEach(status -> CounterKind.ALL.forEach(kind -> counter(kind, status.name())));
+        now.forEach(status -> List.of(CounterKind.values()).forEach(kind -> counter(kind, status.name())));
         storeGauges.forEach((gauge, value) -> gauge.register(
                 now.stream()
                         .map(status -> MultiGauge.Row.of(Tags.of("store", status.name()), value.applyAsDouble(status)))

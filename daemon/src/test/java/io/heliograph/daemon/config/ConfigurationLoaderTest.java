@@ -112,7 +112,7 @@ class ConfigurationLoaderTest {
                                 "zk",
                                 "srv-a,srv-b:12181,srv-c",
                                 ZooKeeperAccessSettings.OPEN,
-                                StoreOptions.ofTimeout(Duration.ofSeconds(4))),
+                                Defaults.storeOptions(Duration.ofSeconds(4))),
                         new JdbcStore(
                                 "inventory",
                                 "jdbc:mariadb://127.0.0.1/meta",
@@ -129,7 +129,7 @@ class ConfigurationLoaderTest {
     }
 
     private static StoreOptions withServices(Duration timeout, String prefix) {
-        return StoreOptions.ofTimeout(timeout).withLayout(KeyLayout.CLASSIC.withServices(prefix));
+        return Defaults.storeOptions(timeout).withLayout(KeyLayout.CLASSIC.withServices(prefix));
     }
 
     @Test
@@ -149,9 +149,9 @@ class ConfigurationLoaderTest {
                         new Snapshot(Duration.ofSeconds(10)),
                         new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT),
                         List.of(),
-                        Configuration.Topology.NONE,
-                        Configuration.Hooks.NONE,
-                        Configuration.Notifications.NONE));
+                        Defaults.TOPOLOGY,
+                        Defaults.HOOKS,
+                        Defaults.NOTIFICATIONS));
     }
 
     @Test
@@ -178,14 +178,14 @@ class ConfigurationLoaderTest {
                                 "z",
                                 "zk/chroot",
                                 ZooKeeperAccessSettings.OPEN,
-                                StoreOptions.ofTimeout(Duration.ofSeconds(5))),
+                                Defaults.storeOptions(Duration.ofSeconds(5))),
                         new JdbcStore(
                                 "j",
                                 "jdbc:postgresql://db/meta",
                                 null,
                                 null,
                                 "kv_store",
-                                StoreOptions.ofTimeout(Duration.ofSeconds(5))));
+                                Defaults.storeOptions(Duration.ofSeconds(5))));
     }
 
     @Test

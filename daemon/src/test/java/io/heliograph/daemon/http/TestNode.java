@@ -11,6 +11,7 @@ import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Configuration.Member;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.db.client.DatabaseLogin;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -200,16 +201,16 @@ public final class TestNode implements AutoCloseable {
                 new Configuration.Http("127.0.0.1:" + ports.get(id), REQUEST_TIMEOUT, auth, null, gets, Set.of()),
                 new Configuration.Kv("mysql/master", ENTRY_PREFIXES),
                 new Configuration.Snapshot(Duration.ofSeconds(10)),
-                Configuration.Log.DEFAULT,
+                Defaults.LOG,
                 List.of(),
-                Configuration.Topology.NONE,
-                Configuration.Hooks.NONE,
-                Configuration.Notifications.NONE);
+                Defaults.TOPOLOGY,
+                Defaults.HOOKS,
+                Defaults.NOTIFICATIONS);
     }
 
     /** A server without authentication that does not handle requests yet. */
     public static ApiServer openServer(String listen) throws IOException {
-        return ApiServer.open(new Configuration.Http(listen, REQUEST_TIMEOUT), Authenticator.open());
+        return ApiServer.open(Defaults.http(listen, REQUEST_TIMEOUT), Authenticator.open());
     }
 
     /** Replaces the monitored servers of a cluster without checking them. */

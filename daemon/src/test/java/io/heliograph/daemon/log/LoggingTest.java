@@ -11,6 +11,7 @@ import ch.qos.logback.core.OutputStreamAppender;
 import io.heliograph.daemon.config.Configuration.Log;
 import io.heliograph.daemon.config.Configuration.LogFormat;
 import io.heliograph.daemon.config.Configuration.LogLevel;
+import io.heliograph.daemon.config.Defaults;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -52,7 +53,7 @@ class LoggingTest {
 
     @Test
     void when_nothing_is_configured_then_the_levels_of_logback_xml_apply() {
-        logging.apply(Log.DEFAULT);
+        logging.apply(Defaults.LOG);
         assertThat(level("io.heliograph.daemon.http")).isEqualTo(Level.INFO);
         assertThat(level("io.atomix.raft")).isEqualTo(Level.OFF);
         context.getLogger("io.heliograph.daemon.A").info("hello");
@@ -75,7 +76,7 @@ class LoggingTest {
         assertThat(level("io.heliograph.daemon.http.Router")).isEqualTo(Level.ERROR);
         assertThat(level("io.atomix.raft")).isEqualTo(Level.ERROR);
 
-        logging.apply(Log.DEFAULT);
+        logging.apply(Defaults.LOG);
         assertThat(level("io.heliograph.daemon.http.Router")).isEqualTo(Level.INFO);
         assertThat(level("io.atomix.raft")).isEqualTo(Level.OFF);
     }
@@ -93,7 +94,7 @@ class LoggingTest {
         Logger logger = context.getLogger("io.heliograph.daemon.A");
         logging.apply(new Log(LogLevel.INFO, Map.of(), LogFormat.JSON));
         logger.atInfo().addKeyValue("status", 200).log("hello");
-        logging.apply(Log.DEFAULT);
+        logging.apply(Defaults.LOG);
         logger.info("hello");
         assertThat(lines())
                 .satisfiesExactly(

@@ -3,6 +3,7 @@ package io.heliograph.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.raft.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,11 +33,11 @@ class SecurityWarningsTest {
                 new Configuration.Http(http, Duration.ofSeconds(1), auth, httpTls, false, Set.of()),
                 new Configuration.Kv("p", List.of()),
                 new Configuration.Snapshot(Duration.ofSeconds(1)),
-                Configuration.Log.DEFAULT,
+                Defaults.LOG,
                 List.of(),
-                Configuration.Topology.NONE,
-                Configuration.Hooks.NONE,
-                Configuration.Notifications.NONE));
+                Defaults.TOPOLOGY,
+                Defaults.HOOKS,
+                Defaults.NOTIFICATIONS));
     }
 
     @Test

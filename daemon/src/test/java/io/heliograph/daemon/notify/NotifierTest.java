@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.Configuration.Notifications;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -334,6 +335,6 @@ class NotifierTest {
         } finally {
             server.stop(0);
         }
-        assertThat(Receivers.of(Notifications.NONE)).isEmpty();
+        assertThat(Receivers.of(Defaults.NOTIFICATIONS)).isEmpty();
     }
 }

@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.fakes.FakeStore;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Adds, changes and removes stores in a delivery that is not open. */
 class StoreManagerTest {
 
-    private static final StoreOptions OPTIONS = StoreOptions.ofTimeout(Duration.ofSeconds(1));
+    private static final StoreOptions OPTIONS = Defaults.storeOptions(Duration.ofSeconds(1));
 
     private final StateMachineFixture state = new StateMachineFixture();
     private final Delivery delivery = new Delivery(state::desired, () -> FakeStore.OWNER, new Metrics());
@@ -54,7 +55,7 @@ class StoreManagerTest {
         StoreAdapter first = delivery.adapter("a").orElseThrow();
         assertThatIOException()
                 .isThrownBy(() -> stores.apply(List.of(
-                        table("a", StoreOptions.ofTimeout(Duration.ofSeconds(2))),
+                        table("a", Defaults.storeOptions(Duration.ofSeconds(2))),
                         table("b", OPTIONS),
                         consul("http://127.0.0.1:1/x?y=1"))))
                 .withMessageContaining("store 'consul'");

@@ -23,9 +23,6 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
     private static final int MAX_TOKEN_FILE_BYTES = 64 * 1024;
     private static final int MAX_TOKEN_CHARS = 4096;
 
-    /** No token and no certificate. */
-    static final ClientCredentials NONE = new ClientCredentials(Optional.empty(), HttpsFiles.NONE);
-
     /**
      * Header value for a bearer token.
      *

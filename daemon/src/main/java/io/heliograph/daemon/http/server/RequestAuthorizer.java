@@ -20,18 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates and authorizes a request from its headers, before its body is read. Safe for use by several threads.
  */
-final class RequestAuthorizer {
+record RequestAuthorizer(Authenticator authenticator, Configuration.Http settings) {
 
     private static final String CALLER = RequestAuthorizer.class.getName();
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9.]+|\\[?[0-9a-f.]*:[0-9a-f:.]*]?");
-
-    private final Authenticator authenticator;
-    private final Configuration.Http settings;
-
-    RequestAuthorizer(Authenticator authenticator, Configuration.Http settings) {
-        this.authenticator = authenticator;
-        this.settings = settings;
-    }
 
     /**
      * Authenticates the caller, then authorizes it for the route.
@@ -66,10 +58,9 @@ final class RequestAuthorizer {
                 request.getHeaders().get(HttpHeader.AUTHORIZATION),
                 certificateSubject(request),
                 Request.getRemoteAddr(request));
-        if (!authenticator.isRequired()) {
-            return sender;
+        if (authenticator.isRequired()) {
+            request.setAttribute(CALLER, sender.caller());
         }
-        request.setAttribute(CALLER, sender.caller());
         return sender;
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.heliograph.daemon.cli.client.HttpTransport.NotSentException;
 import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.client.HttpTransport.ResponseTimeoutException;
+import io.heliograph.daemon.config.HttpsFiles;
 import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +40,8 @@ class HttpTransportTest {
 
     private static final List<String> METHODS = List.of("GET", "POST", "PUT", "DELETE");
 
-    private final HttpTransport transport = new HttpTransport(ClientCredentials.NONE);
+    private final HttpTransport transport = new HttpTransport(new ClientCredentials(
+            Optional.empty(), new HttpsFiles(Optional.empty(), Optional.empty(), Optional.empty())));
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private ServerSocket server;
     private volatile Responder responder;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -196,7 +196,7 @@ class ApiServerTest {
 
     private static ApiServer withShortTimeouts(int port) throws IOException {
         return ApiServer.open(
-                new Configuration.Http("127.0.0.1:" + port, TestNode.REQUEST_TIMEOUT),
+                Defaults.http("127.0.0.1:" + port, TestNode.REQUEST_TIMEOUT),
                 Authenticator.open(),
                 new ApiServer.Timeouts(Duration.ofSeconds(2), Duration.ofSeconds(20), Duration.ofSeconds(5)));
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.config.Problem;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.TestNode;
@@ -244,7 +245,7 @@ class ProblemKindTest {
 
     private static Response atServerWithOneRoute(ProblemKind kind) throws Exception {
         int port = FreePorts.next();
-        Configuration.Http settings = new Configuration.Http("127.0.0.1:" + port, TestNode.REQUEST_TIMEOUT);
+        Configuration.Http settings = Defaults.http("127.0.0.1:" + port, TestNode.REQUEST_TIMEOUT);
         try (ApiServer server = ApiServer.open(
                 settings,
                 Authenticator.open(),

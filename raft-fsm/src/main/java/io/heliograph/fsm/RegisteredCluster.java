@@ -72,12 +72,14 @@ public record RegisteredCluster(
     public SemiSync semiSync() {
         SemiSync all = policy.isSuspended() && reparentOrNull != null ? reparentOrNull.semiSync() : policy.semiSync();
         List<HostPort> excluded = acks().excluded();
-        return new SemiSync(
-                all.servers().stream()
-                        .filter(server -> !excluded.contains(server))
-                        .toList(),
-                all.requiredAcks(),
-                all.timeoutMillis());
+        return excluded.isEmpty()
+                ? all
+                : new SemiSync(
+                        all.servers().stream()
+                                .filter(server -> !excluded.contains(server))
+                                .toList(),
+                        all.requiredAcks(),
+                        all.timeoutMillis());
     }
 
     public AckState acks() {

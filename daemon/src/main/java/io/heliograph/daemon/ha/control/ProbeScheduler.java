@@ -138,6 +138,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** The same, or later if other nodes or failover tools have reported a change. */
         private Moment expeditedAt = changedAt;
 
+        /** The last result of each server under its canonical names, valid while {@link #observedAt} is the current {@link #version}. */
+        private final Map<Target, ProbeResult> observed = new HashMap<>();
+
+        private long observedAt;
         private @Nullable Hook hook;
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
@@ -171,6 +175,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     private final Map<HostPort, Target> targets = new HashMap<>();
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
+
+    /** Counts probe results and changes of clusters: any of them can change which server an address refers to. */
+    private long version;
 
     private int ticks;
     /** Stable clusters take turns; each is next once in this many ticks. */
@@ -215,6 +222,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     private void setServers(Cluster cluster, List<HostPort> addresses) {
+        version++;
         for (Target target : cluster.servers) {
             if (!addresses.contains(target.address) && target.clusters.remove(cluster) && target.clusters.isEmpty()) {
                 targets.remove(target.address);
@@ -337,6 +345,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         boolean isChanged = before == null ? !isAsPublished(target, status) : !isAlike(outcome, before.outcome());
         Result result = new Result(outcome, at, before == null || isChanged ? at : before.since());
         target.last = result;
+        version++;
         for (Cluster cluster : List.copyOf(target.clusters)) {
             if (isChanged) {
                 cluster.changedAt = context.moment();
@@ -364,9 +373,15 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private ProbeResult probeResult(Cluster cluster, Target target, Result result) {
         ServerStatus status = result.outcome().value();
-        ProbeResult probe = status == null
-                ? ProbeResult.failed(result.outcome())
-                : names(cluster.registered, Map.of()).observe(target.address, status);
+        if (cluster.observedAt != version) {
+            cluster.observedAt = version;
+            cluster.observed.clear();
+        }
+        ProbeResult probe = cluster.observed.computeIfAbsent(
+                target,
+                unused -> status == null
+                        ? ProbeResult.failed(result.outcome())
+                        : names(cluster.registered, Map.of()).observe(target.address, status));
         Moment now = context.moment();
         return probe.withAge(
                 now.since(result.at()).toMillis(), now.since(result.since()).toMillis());

@@ -75,21 +75,25 @@ public final class ServerNames {
 
     /** The monitored server with this identity. Of several addresses, the published one is preferred. */
     Optional<HostPort> monitored(ServerStatus server) {
-        List<HostPort> same = monitoring.servers().stream()
-                .filter(each -> !server.run().isEmpty() && leadsTo(each, server))
-                .toList();
-        HostPort master = cluster.master().address();
-        return same.contains(master) ? Optional.of(master) : same.stream().findFirst();
+        HostPort found = null;
+        for (HostPort each : monitoring.servers()) {
+            if ((found == null || each.equals(cluster.master().address()))
+                    && !server.run().isEmpty()
+                    && leadsTo(each, server)) {
+                found = each;
+            }
+        }
+        return Optional.ofNullable(found);
     }
 
     /** Whether an address leads to a server. If the address is unreachable, the server may have restarted since it was last seen there. */
     private boolean leadsTo(HostPort address, ServerStatus server) {
         ServerStatus before = last.apply(address);
         return server.isSameRun(before)
-                || (isUnreachable.test(address)
-                        && monitoring.kind() != Monitoring.Kind.POSTGRESQL // all servers have the same id
-                        && server.isWritable()
+                || (server.isWritable()
                         && before.isWritable()
+                        && isUnreachable.test(address)
+                        && monitoring.kind() != Monitoring.Kind.POSTGRESQL // all servers have the same id
                         && server.isSameServerAs(before)
                         && server.continues(before));
     }

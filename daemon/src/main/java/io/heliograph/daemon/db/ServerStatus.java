@@ -309,9 +309,15 @@ public record ServerStatus(
         return Integer.parseInt(settings.getOrDefault(ackCountVariable(), "1"));
     }
 
-    /** The number of ACKs that a commit waits for with a timeout of at least a day, which fences an isolated master; otherwise 0. */
+    /** The number of ACKs that a commit waits for, if it waits at least a day even when no replica is connected; otherwise 0. */
     public int fencingAcks() {
-        return isSemiSyncMaster() && semiSyncTimeoutMillis() >= DAY_MILLIS ? Math.max(1, requiredAcks()) : 0;
+        return isSemiSyncMaster() && semiSyncTimeoutMillis() >= DAY_MILLIS && waitsWithoutReplicas()
+                ? Math.max(1, requiredAcks())
+                : 0;
+    }
+
+    private boolean waitsWithoutReplicas() {
+        return isOn(settings.getOrDefault(waitNoReplicaVariable(), "1"));
     }
 
     /** Computes {@link #failoverWarnings} for the server's current role. */
@@ -324,17 +330,16 @@ public record ServerStatus(
             found.add("can lose committed transactions: semi-synchronous replication is off");
         } else if (sources.isEmpty()) {
             String waitPoint = semiSyncVariable(true, "wait_point");
-            if (fencingAcks() == 0) {
+            if (semiSyncTimeoutMillis() < DAY_MILLIS) {
                 found.add("would fall back to asynchronous replication when isolated: "
                         + semiSyncVariable(true, "timeout") + " is below a day");
             }
             if (!"AFTER_SYNC".equals(settings.get(waitPoint))) {
                 found.add("exposes transactions before a replica has them: " + waitPoint + " is not AFTER_SYNC");
             }
-            String waitNoReplica = waitNoReplicaVariable();
-            if (!isOn(settings.getOrDefault(waitNoReplica, "1"))) {
-                found.add("would fall back to asynchronous replication when no replica is connected: " + waitNoReplica
-                        + " is off");
+            if (!waitsWithoutReplicas()) {
+                found.add("would fall back to asynchronous replication when no replica is connected: "
+                        + waitNoReplicaVariable() + " is off");
             }
         }
         return copy(isWritable, sources, found, blockedWrites);

@@ -72,8 +72,10 @@ public record Assessment(
         }
         Ranking ranking = new Ranking(cluster, view);
         HostPort best = ranking.best(safe).orElseThrow();
+        List<String> warnings = warnings(safe);
+        candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
-                best, ranking.reason(best, safe), cluster.policy().maxDataLossMillis(), warnings(safe));
+                best, ranking.reason(best, safe), cluster.policy().maxDataLossMillis(), warnings);
     }
 
     /**

@@ -299,6 +299,29 @@ class FailoverScenarioTest extends Scenario {
         assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_commits_would_not_wait_without_a_connected_replica_then_an_isolated_master_is_not_replaced(
+            String version) {
+        start(Setup.semiSync(version, 3));
+        db1.setWaitsWithoutReplicas(false);
+        sim.run(6_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.SUSPENDED);
+
+        isolateMasterWithApplication();
+        sim.expectAlways("db1 stays the master", 20_000, () -> sim.master() == db1);
+    }
+
+    @Test
+    void when_a_setting_would_slow_the_failover_down_then_readiness_warns_of_it() {
+        start(Setup.semiSync(MYSQL, 3));
+        last.setNetTimeout(60);
+        sim.run(4_000);
+
+        assertThat(ready().warnings()).singleElement().asString().startsWith("db3:3306 needs 60 s");
+        assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
+    }
+
     @Test
     void when_the_required_acks_are_lowered_during_a_reparent_then_automatic_failover_is_suspended() {
         start(Setup.semiSync(MYSQL, 4).requiredAcks(2));

@@ -115,6 +115,7 @@ public final class SimServer {
     // as a master
     private final List<Commit> waiting = new ArrayList<>();
     private boolean waitsForAcks;
+    private boolean waitsWithoutReplicas = true;
     private boolean hasFallenBack;
     private int requiredAcks = 1;
     private long ackTimeoutMillis = SimServers.DAY_MILLIS;
@@ -229,7 +230,8 @@ public final class SimServer {
         while (!waiting.isEmpty()) {
             Commit first = waiting.get(0);
             if (waitsForAcks && !hasFallenBack && first.acks.cardinality() < requiredAcks) {
-                if (servers.now() - first.transaction.time() < ackTimeoutMillis) {
+                if (servers.now() - first.transaction.time() < ackTimeoutMillis
+                        && (waitsWithoutReplicas || semiSyncReplicas(0) >= requiredAcks)) {
                     break;
                 }
                 hasFallenBack = true;
@@ -517,6 +519,12 @@ public final class SimServer {
         hasFallenBack = false;
         settings = null;
         completeCommits();
+    }
+
+    /** {@code rpl_semi_sync_source_wait_no_replica}. */
+    void setWaitsWithoutReplicas(boolean isEnabled) {
+        waitsWithoutReplicas = isEnabled;
+        settings = null;
     }
 
     public void setAckTimeout(long millis) {
@@ -875,7 +883,7 @@ public final class SimServer {
             settings.put(master + "enabled", waitsForAcks ? "ON" : "OFF");
             settings.put(master + "timeout", Long.toString(ackTimeoutMillis));
             settings.put(master + "wait_point", "AFTER_SYNC");
-            settings.put(master + "wait_no_" + replica, "ON");
+            settings.put(master + "wait_no_" + replica, waitsWithoutReplicas ? "ON" : "OFF");
             if (!isMariaDb) {
                 settings.put("gtid_mode", "ON");
                 settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));

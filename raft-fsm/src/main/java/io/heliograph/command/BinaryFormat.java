@@ -267,7 +267,10 @@ public final class BinaryFormat {
         writeHostPort(out, reparent.from());
         writeHostPort(out, reparent.to());
         out.writeByte(reparent.phase().wireId());
-        writeOptionalHostPort(out, reparent.earlierMaster());
+        out.writeByte(reparent.earlierMasters().size());
+        for (HostPort master : reparent.earlierMasters()) {
+            writeHostPort(out, master);
+        }
         writeSemiSync(out, reparent.semiSync());
         writeHostPorts(out, reparent.baseline().witnesses());
         writeHostPorts(out, reparent.baseline().stoppedReplicas());
@@ -286,7 +289,7 @@ public final class BinaryFormat {
                 readHostPort(in),
                 readHostPort(in),
                 ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
-                readOptionalHostPort(in),
+                readItems(in, in.readUnsignedByte(), BinaryFormat::readHostPort),
                 new Reparent.Baseline(readSemiSync(in), readHostPorts(in), readHostPorts(in), readString(in)),
                 readHostPorts(in),
                 readString(in),

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param id log index of the command that began it; 0 until that command is applied
  * @param to the new master; equal to {@code from} until a failover without a named candidate has chosen one, and after a rollback or an
  *     abort before the promotion
- * @param earlierMaster the old master of an unfinished previous reparent, from which servers may still replicate; null for none
+ * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return writable, and servers
+ *     may still replicate from them
  * @param errantServers servers that could not rejoin, because they have errant transactions; empty until {@link Phase#DONE}
  * @param reason for the history; after a rollback, its cause
  * @param by the caller; may be empty
@@ -28,7 +29,7 @@ public record Reparent(
         HostPort from,
         HostPort to,
         Phase phase,
-        @Nullable HostPort earlierMaster,
+        List<HostPort> earlierMasters,
         Baseline baseline,
         List<HostPort> errantServers,
         String reason,
@@ -107,6 +108,7 @@ public record Reparent(
      */
     public Reparent {
         errantServers = Monitoring.sorted(errantServers);
+        earlierMasters = List.copyOf(earlierMasters);
         timeline = List.copyOf(timeline);
         if (reason.length() > Command.MAX_REASON) {
             throw new IllegalArgumentException("a reason has at most " + Command.MAX_REASON + " characters");
@@ -115,7 +117,7 @@ public record Reparent(
 
     /** A reparent for {@link Command.BeginReparent}. */
     public static Reparent of(Kind kind, HostPort from, HostPort to, Baseline baseline, String reason) {
-        return new Reparent(0, kind, from, to, Phase.DEMOTING, null, baseline, List.of(), reason, "", List.of());
+        return new Reparent(0, kind, from, to, Phase.DEMOTING, List.of(), baseline, List.of(), reason, "", List.of());
     }
 
     public boolean isFailover() {
@@ -132,9 +134,13 @@ public record Reparent(
      * @param last the previous reparent; null for none
      */
     public Reparent begun(long index, String caller, @Nullable Reparent last) {
-        HostPort unfinished = last == null || last.phase == Phase.DONE
-                ? null
-                : last.phase == Phase.DEMOTING || last.from.equals(last.to) ? last.earlierMaster : last.from;
+        List<HostPort> unfinished = last == null || last.phase == Phase.DONE
+                ? List.of()
+                : Stream.concat(Stream.of(last.from), last.earlierMasters.stream())
+                        .filter(server -> !server.equals(last.phase == Phase.DEMOTING ? last.from : last.to))
+                        .distinct()
+                        .limit(Monitoring.MAX_SERVERS)
+                        .toList();
         // a failover that replaces a blocked one continues its outage
         List<Step> outage = last == null || last.phase != Phase.DEMOTING
                 ? List.of()
@@ -149,11 +155,11 @@ public record Reparent(
     /** Enters {@link Phase#PROMOTING}. */
     public Reparent promoting(HostPort master, String why) {
         return new Reparent(
-                id, kind, from, master, Phase.PROMOTING, earlierMaster, baseline, errantServers, why, by, timeline);
+                id, kind, from, master, Phase.PROMOTING, earlierMasters, baseline, errantServers, why, by, timeline);
     }
 
     public Reparent in(Phase next, List<HostPort> errant) {
-        return new Reparent(id, kind, from, to, next, earlierMaster, baseline, errant, reason, by, timeline);
+        return new Reparent(id, kind, from, to, next, earlierMasters, baseline, errant, reason, by, timeline);
     }
 
     /** Appends to the timeline. Skips a step that it has, because a command whose outcome is unknown is repeated. */
@@ -175,6 +181,6 @@ public record Reparent(
                     .findFirst()
                     .orElseThrow());
         }
-        return new Reparent(id, kind, from, to, phase, earlierMaster, baseline, errantServers, reason, by, all);
+        return new Reparent(id, kind, from, to, phase, earlierMasters, baseline, errantServers, reason, by, all);
     }
 }

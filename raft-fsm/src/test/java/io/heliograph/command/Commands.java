@@ -62,7 +62,7 @@ final class Commands {
             IPV4.address(),
             IPV6.address(),
             Reparent.Phase.DEMOTING,
-            IPV6.address(),
+            List.of(IPV6.address()),
             new Reparent.Baseline(
                     new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
                     List.of(IPV6.address()),
@@ -203,7 +203,7 @@ final class Commands {
                         from,
                         to,
                         phase,
-                        to,
+                        servers,
                         new Reparent.Baseline(new SemiSync(servers, servers.size(), number), servers, servers, text),
                         servers,
                         text,

@@ -509,7 +509,7 @@ class StateMachineReparentTest {
 
         m.done(new BeginReparent("orders", cluster().revision().value(), reparent(Kind.MANUAL_FAILOVER), 5));
 
-        assertThat(reparent().earlierMaster()).isEqualTo(DB1);
+        assertThat(reparent().earlierMasters()).containsExactly(DB1);
         long id = reparent().id();
         assertThat(((CommandResult.Done) begin(true)).changed())
                 .as("an operator starts it again")

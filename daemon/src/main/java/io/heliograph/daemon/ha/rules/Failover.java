@@ -364,10 +364,10 @@ final class Failover {
      * hold the acknowledged transactions instead.
      */
     private List<HostPort> members() {
-        HostPort earlier = reparent.earlierMaster();
+        List<HostPort> earlier = reparent.earlierMasters();
         boolean hasReplicas = round.isReachable(master)
                 || round.view().values().stream().anyMatch(each -> master.equals(each.source()));
-        HostPort top = hasReplicas || earlier == null ? master : earlier;
+        HostPort top = hasReplicas || earlier.isEmpty() ? master : earlier.get(0);
         return round.servers().stream()
                 .filter(server -> round.isReachable(server) && round.at(server).isReachable())
                 .filter(server -> {
@@ -388,7 +388,7 @@ final class Failover {
     /** Whether a server replicated from an intermediate master that is unreachable, too. */
     private boolean isOrphan(HostPort server, HostPort source) {
         List<HostPort> eligible = cluster.monitoring().orElseThrow().eligible();
-        return reparent.earlierMaster() == null
+        return reparent.earlierMasters().isEmpty()
                 && eligible.contains(server)
                 && eligible.contains(source)
                 && !round.isReachable(source);

@@ -119,7 +119,7 @@ final class Promotion {
     private boolean mayFence(HostPort server) {
         boolean isPromoting = reparent.phase() == Reparent.Phase.PROMOTING;
         return (reparent.kind() == Reparent.Kind.FORCED_FAILOVER && isPromoting)
-                || server.equals(reparent.earlierMaster())
+                || reparent.earlierMasters().contains(server)
                 || (server.equals(reparent.from()) && (reparent.isFailover() || !isPromoting));
     }
 

@@ -102,7 +102,7 @@ public record Round(
         if (source == null
                 || source.equals(cluster.master().address())
                 || source.equals(reparent.from())
-                || source.equals(reparent.earlierMaster())
+                || reparent.earlierMasters().contains(source)
                 || isDonor.test(source)
                 || reparent.semiSync().servers().contains(server)) {
             return false;

@@ -705,6 +705,21 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_master_returns_after_two_further_switchovers_then_it_is_still_fenced() {
+        start(Setup.asynchronous(MYSQL, 4));
+        db1.freeze();
+        expectMaster(last);
+        for (SimServer next : List.of(db2, sim.db(3))) {
+            sim.run(2_000);
+            heliograph("switchover orders --candidate " + next.address());
+            expectMaster(next);
+        }
+
+        db1.thaw();
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+    }
+
+    @Test
     void when_the_keys_of_the_new_master_were_blank_for_a_while_then_the_old_master_is_still_fenced() {
         Setup setup = Setup.asynchronous(MYSQL, 3);
         setup.blankAfter = Duration.ofSeconds(3);

@@ -41,8 +41,6 @@ import org.jspecify.annotations.Nullable;
  *       node can know of them, and the hook runs only after the master is considered dead.
  *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has {@link #FENCE_MILLIS} for
  *       that, counted while it leads, reaches the server, can log in, and no fault delays its statements.
- *   <li>A known weakness: the log remembers only the last two replaced masters. An older one that returns writable is shown as a split
- *       brain, but is not fenced.
  *   <li>After an abort, a restore, or a promotion or publication by hand, the operator is responsible for the replaced master.
  *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there, or while automatic
  *       failover was suspended.
@@ -330,20 +328,13 @@ final class Safety {
                     || server.isDiskFull()) {
                 onInterference(server, 0);
             }
-            if (server.isWritable() && replaced.containsKey(server) && server != sim.master() && !isForgotten(server)) {
+            if (server.isWritable() && replaced.containsKey(server) && server != sim.master()) {
                 sim.check(
                         sim.now() - observableSince[server.index()] < FENCE_MILLIS,
                         "S4: the replaced master " + server + " has returned, and is not fenced");
             }
         }
         term = sim.log.term();
-    }
-
-    private boolean isForgotten(SimServer server) {
-        Reparent last = sim.cluster().reparentOrNull();
-        return last != null
-                && !server.address().equals(last.from())
-                && !server.address().equals(last.earlierMaster());
     }
 
     /** At the end of a history, the published master has every write that no exemption covers. */

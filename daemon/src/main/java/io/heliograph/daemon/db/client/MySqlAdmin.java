@@ -247,16 +247,21 @@ public final class MySqlAdmin implements AutoCloseable {
 
     // ---- queries
 
-    /** Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure. */
+    /**
+     * Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure.
+     *
+     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken the lock, and the
+     *     caller must confirm its leadership before it takes the lock back
+     */
     public synchronized ServerStatus status() throws ServerError, IOException {
         try {
-            ServerSession open = session;
-            if (open == null || !open.isOpen()) {
+            if (session == null) {
                 reconnect();
             }
             return refresh();
         } catch (IOException | ServerError | RuntimeException e) {
             disconnect();
+            session = null;
             throw e;
         }
     }

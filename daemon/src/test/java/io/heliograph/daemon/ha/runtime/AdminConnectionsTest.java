@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
@@ -108,6 +109,7 @@ class AdminConnectionsTest {
         assertThat(execute(replica, PROMOTE).state()).isEqualTo(State.NOT_SENT);
         assertThat(replica.readOnly).isTrue();
 
+        assertThat(admin.readLocked("orders", replica.address()).result()).isEmpty();
         read(replica);
         succeed(replica, PROMOTE);
         assertThat(replica.readOnly).isFalse();
@@ -125,6 +127,41 @@ class AdminConnectionsTest {
             assertThat(late.join().state()).isEqualTo(State.UNREACHABLE);
             assertThat(replica.readOnly).isTrue();
         }
+    }
+
+    @Test
+    void when_the_next_leader_has_taken_the_lock_then_the_next_read_fails_and_does_not_take_it_back()
+            throws IOException {
+        start(true);
+        try (AdminConnections next = connections()) {
+            next.readLocked("orders", replica.address());
+            await().until(() -> execute(replica, PROMOTE).state() == State.NOT_SENT);
+
+            assertThat(admin.readLocked("orders", replica.address()).result()).isEmpty();
+
+            assertThat(next.execute("orders", replica.address(), PROMOTE, () -> true))
+                    .isEqualTo(Outcome.ok(true));
+        }
+    }
+
+    @Test
+    void when_a_fence_fails_after_it_has_disabled_semi_sync_then_semi_sync_is_enabled_again() throws IOException {
+        start(true);
+        master.semiSync(true);
+        read(master);
+        master.fault = sql -> {
+            if (!sql.equals("set global read_only = 1")) {
+                return null;
+            }
+            await().until(() -> !master.isOn("rpl_semi_sync_master_enabled"));
+            released.complete(null);
+            return "error: lock wait timeout exceeded";
+        };
+
+        assertThat(execute(master, new Operation.Fence()).state()).isEqualTo(State.ERROR);
+
+        assertThat(released).as("semi-sync was disabled").isDone();
+        assertThat(master.isOn("rpl_semi_sync_master_enabled")).isTrue();
     }
 
     @Test
@@ -147,6 +184,9 @@ class AdminConnectionsTest {
 
         assertThat(admin.readLocked("orders", master.address()))
                 .isEqualTo(Outcome.failed(State.ERROR, "error: too many connections"));
+        assertThat(admin.readLocked("orders", replica.address()).result())
+                .as("the loss of the lock")
+                .isEmpty();
         assertThat(admin.readLocked("orders", replica.address()).state()).isEqualTo(State.UNREACHABLE);
     }
 
@@ -170,6 +210,9 @@ class AdminConnectionsTest {
                 .succeedsWithin(Patience.seconds(5))
                 .extracting(Outcome::state)
                 .isEqualTo(State.UNREACHABLE);
+        assertThat(admin.readLocked("orders", master.address()).result())
+                .as("the loss of the lock")
+                .isEmpty();
         read(master);
     }
 

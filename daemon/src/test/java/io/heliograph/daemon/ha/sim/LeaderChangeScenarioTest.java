@@ -195,6 +195,20 @@ class LeaderChangeScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_deposed_leader_loses_a_lock_during_a_statement_then_it_does_not_take_the_lock_back() {
+        start(Setup.asynchronous(MYSQL, 3));
+        BooleanSupplier isLate = interfereOnce(db2, "stop replica", Simulation.Interference.late(300));
+        heliograph("switchover orders --candidate db2:3306");
+        sim.expect("the promotion is on its way", 5_000, isLate);
+        long locks = db2.locksTaken();
+
+        depose(sim.leader(), Fate.CUT_FROM_GROUP);
+
+        expectCompletion();
+        assertThat(db2.locksTaken()).as("only by the new leader").isEqualTo(locks + 1);
+    }
+
+    @Test
     void when_the_promotion_of_a_deposed_leader_arrives_after_another_switchover_then_the_lock_rejects_it() {
         start(Setup.asynchronous(MYSQL, 3));
         BooleanSupplier isLate = interfereOnce(db2, "set writable", Simulation.Interference.late(15_000));

@@ -28,6 +28,8 @@ final class SimConnections {
     private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
     private static final long RETRANSMISSION_MILLIS = 60_000;
 
+    private static final long LOST = -1;
+
     private record Monitor(long run, long openedAt) {}
 
     /** The admin connection to one server. It serves one call at a time. */
@@ -36,7 +38,7 @@ final class SimConnections {
 
         long readAt;
 
-        /** From {@link SimServer#lock}; 0 while it is closed. */
+        /** From {@link SimServer#lock}; 0 while it is closed, and {@link #LOST} until a read has reported that. */
         long session;
     }
 
@@ -135,9 +137,6 @@ final class SimConnections {
 
     private <T> void enqueue(Admin admin, Consumer<Consumer<Outcome<T>>> call, Consumer<Outcome<T>> done) {
         admin.calls.add(() -> call.accept(outcome -> {
-            if (outcome.state() == Outcome.State.UNREACHABLE) {
-                admin.session = 0;
-            }
             done.accept(outcome);
             admin.calls.remove();
             if (!admin.calls.isEmpty()) {
@@ -151,7 +150,13 @@ final class SimConnections {
 
     void readLocked(SimServer server, Consumer<Outcome<ServerStatus>> done) {
         Admin admin = admins.computeIfAbsent(server, unused -> new Admin());
-        enqueue(admin, end -> query(server, QUERY_TIMEOUT_MILLIS, () -> lockAndRead(server, admin), end), done);
+        enqueue(
+                admin,
+                end -> query(server, QUERY_TIMEOUT_MILLIS, () -> lockAndRead(server, admin), end),
+                (Outcome<ServerStatus> read) -> {
+                    admin.session = read.state() == Outcome.State.UNREACHABLE ? 0 : admin.session;
+                    done.accept(read);
+                });
     }
 
     private Outcome<ServerStatus> lockAndRead(SimServer server, Admin admin) {
@@ -200,7 +205,7 @@ final class SimConnections {
         }
 
         void send() {
-            if (admin.session == 0 || !process.holds(call.guard())) {
+            if (admin.session == 0 || admin.session == LOST || !process.holds(call.guard())) {
                 finish(Outcome.failed(Outcome.State.NOT_SENT, "the operation has been superseded"));
                 return;
             }
@@ -249,6 +254,9 @@ final class SimConnections {
         private void finish(Outcome<T> outcome) {
             if (!isDone) {
                 isDone = true;
+                if (outcome.state() == Outcome.State.UNREACHABLE && admin.session != 0) {
+                    admin.session = LOST;
+                }
                 if (outcome.state() != Outcome.State.OK) {
                     sim.trace(node + " -> " + server + ": " + outcome.state() + ", " + outcome.message());
                 }

@@ -475,6 +475,10 @@ public final class SimServer {
         return ++lockOwner;
     }
 
+    long locksTaken() {
+        return lockOwner;
+    }
+
     /** Whether the connection that {@link #lock} returned is still open. */
     public boolean isLockedBy(long session) {
         return session == lockOwner;

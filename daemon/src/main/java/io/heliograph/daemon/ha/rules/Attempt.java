@@ -64,6 +64,9 @@ public final class Attempt {
     private final long id;
     private final Moment started;
     private final Map<HostPort, String> errors = new HashMap<>();
+    /** For each server, the first sample with its current GTID set. */
+    private final Map<HostPort, Sample<GtidSet>> applied = new HashMap<>();
+
     private String lastWait = "timed out";
 
     public Attempt(long id, Moment started) {
@@ -105,6 +108,13 @@ public final class Attempt {
     static String privilegedWriter(String client, HostPort server) {
         return client + " writes to " + server
                 + " although it is read-only; revoke READ_ONLY ADMIN and SUPER from this user";
+    }
+
+    /** For how long a server has applied no transaction, including this sample of its GTID set. */
+    Duration stalledFor(HostPort server, Sample<GtidSet> executed) {
+        Sample<GtidSet> first =
+                applied.merge(server, executed, (old, next) -> old.value().equals(next.value()) ? old : next);
+        return executed.sent().since(first.received());
     }
 
     /** The error of the last operation on a server, if it failed. */

@@ -31,6 +31,8 @@ final class Failover {
     private static final Duration RANKING_TIMEOUT = Duration.ofSeconds(1);
     /** Where some loss is allowed, the failover spends this long on losing less. */
     private static final Duration RESCUE_TIMEOUT = Duration.ofSeconds(3);
+    /** An applier that has applied nothing of its relay log for this long counts as blocked. */
+    private static final Duration BLOCKED_APPLIER_DELAY = Duration.ofSeconds(2);
     /** Time for proxies to close their connections. Without semi-sync, nothing else keeps applications from an isolated master. */
     private static final Duration PROXY_DRAIN_TIME = Duration.ofSeconds(1);
     /** Bounds the delay that an unavailable store adds. */
@@ -342,10 +344,17 @@ final class Failover {
         return excluded;
     }
 
-    private boolean hasCaughtUp(HostPort server) {
-        return mayLoseData()
+    /** Whether a server has received enough, and is not kept from applying it. */
+    private boolean canBePromotedSoon(HostPort server) {
+        Duration stalled = round.attempt()
+                .stalledFor(
+                        server, round.sample().with(round.at(server).server().executed()));
+        boolean isApplied = Replicas.isDrained(round.at(server))
+                || (stalled.compareTo(BLOCKED_APPLIER_DELAY) < 0 && !round.hasTakenLongerThan(Attempt.TIMEOUT));
+        boolean isReceived = mayLoseData()
                 ? isWithinLossLimit(server)
                 : reachableReplicas().allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
+        return isApplied && isReceived;
     }
 
     private void excludeIfPossible(Set<HostPort> excluded, Predicate<HostPort> isUndesirable) {
@@ -354,7 +363,7 @@ final class Failover {
                         && isPromotable(server)
                         && round.at(server).source() != null
                         && !isUndesirable.test(server)
-                        && (!round.hasTakenLongerThan(RESCUE_TIMEOUT) || hasCaughtUp(server)))) {
+                        && (canBePromotedSoon(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)))) {
             reachableReplicas().filter(isUndesirable).forEach(excluded::add);
         }
     }

@@ -130,6 +130,19 @@ class FailoverScenarioTest extends Scenario {
         expectMaster(db2);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_applier_of_the_older_version_is_blocked_then_the_newer_one_is_promoted_as_announced(
+            boolean isSemiSync) {
+        start((isSemiSync ? Setup.semiSync(MYSQL, 3) : Setup.asynchronous(MYSQL, 3)).version(2, SimServer.NEWER_MYSQL));
+        last.setApplierBlocked(true);
+        sim.run(14_000);
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+
+        db1.kill();
+        expectMaster(db2);
+    }
+
     @Test
     void when_all_replicas_have_a_newer_version_then_one_of_them_is_promoted() {
         start(Setup.semiSync(MYSQL, 3).version(2, SimServer.NEWER_MYSQL).version(3, SimServer.NEWER_MYSQL));

@@ -449,9 +449,10 @@ final class Failover {
             parts.add(candidate + " lacks at least " + lost.size() + " transactions of " + master + ": " + lost
                     + ". Save them before a server that has them is rebuilt");
         }
-        boolean isProven = isAutomatic()
-                ? !mayLoseData()
-                : !isForced() && reparent.semiSync().requiredAcks() > 0;
+        // only with automatic failover do the nodes check that the master's commits keep waiting for ACKs
+        boolean isProven = !mayLoseData()
+                && reparent.semiSync().requiredAcks() > 0
+                && (isAutomatic() || cluster.policy().isAutomatic());
         if (!isProven && !round.isReachable(master)) {
             parts.add(round.loss()
                     .millis(promoted)

@@ -587,6 +587,22 @@ class FailoverScenarioTest extends Scenario {
     // ---- the operator's failover
 
     @Test
+    void when_nothing_has_checked_that_the_master_waits_for_acks_then_a_manual_failover_reports_a_possible_loss() {
+        Setup setup = Setup.semiSync(MARIADB, 3);
+        setup.isAutomatic = false;
+        start(setup);
+        sim.operator.run("mysql -h db1 -P 3306 -e 'set global rpl_semi_sync_master_enabled = 0'");
+        db1.write();
+        db1.kill();
+        sim.run(1_000);
+
+        heliograph("failover orders");
+
+        expectFailover();
+        assertThat(steps(Step.Type.DATA_LOSS)).endsWith("before the failure may be lost");
+    }
+
+    @Test
     void when_the_operator_forces_a_candidate_then_it_is_promoted_and_the_loss_is_reported() {
         start(Setup.semiSync(MYSQL, 4));
         db2.setReceiveLag(HOUR);

@@ -26,7 +26,8 @@ import java.util.function.BooleanSupplier;
  *   <li>L1 accepts a blocker if readiness has warned that a semi-sync replica which cannot be promoted may get the last transaction.
  *   <li>L2 needs a command only while some server that may be promoted is healthy; otherwise the operator repairs the servers first. A
  *       command may lead to another one.
- *   <li>Before L3, the operator rebuilds the servers that have errant transactions. The operator also repoints the servers where
+ *   <li>Before L3, the operator rebuilds the servers that have errant transactions, restarts appliers that stopped on an error, and ends
+ *       maintenance that has not expired. The operator also repoints the servers where
  *       Heliograph does not promise to: without automatic failover, and after an abort, a restore, or a promotion by hand.
  * </ol>
  */

@@ -278,6 +278,10 @@ final class SimOperator {
         boolean hasRepaired = false;
         for (SimServer each : sim.servers.all()) {
             boolean sendsAcks = sim.setup.sendsAcks(each.index() + 1);
+            // a wall clock that was ahead, or a restored snapshot, has made it outlast its fault
+            if (sim.cluster().isInMaintenance(each.address(), wallMillis())) {
+                hasRepaired |= pause(each, 0);
+            }
             if (each == master) {
                 continue;
             }
@@ -285,6 +289,10 @@ final class SimOperator {
                 sim.trace("the operator rebuilds " + each);
                 each.rebuildFrom(master);
                 hasRepaired = true;
+            } else if (each.hasApplierError()) {
+                each.startApplier();
+                hasRepaired = true;
+                continue;
             } else if (isTidying
                     && (each.isWritable()
                             || each.waitsForAcks()

@@ -11,13 +11,16 @@ import java.util.Map;
  * @param verifiedRuns for each replica, the {@link KnownServer#run} in which it was seen to hold everything that it had acknowledged
  *     before. A restart can discard the relay log, so that a new run must be verified again
  * @param excluded replicas whose ACKs were stopped for their maintenance, and that hold no acknowledged write alone; sorted
+ * @param restarting replicas whose receiver the leader restarts to turn their ACKs on or off. If that is interrupted, any leader starts the
+ *     receiver again, which it never does after an operator has stopped one; sorted
  */
-public record AckState(Map<HostPort, String> verifiedRuns, List<HostPort> excluded) {
+public record AckState(Map<HostPort, String> verifiedRuns, List<HostPort> excluded, List<HostPort> restarting) {
 
-    public static final AckState NONE = new AckState(Map.of(), List.of());
+    public static final AckState NONE = new AckState(Map.of(), List.of(), List.of());
 
     public AckState {
         verifiedRuns = Map.copyOf(verifiedRuns);
         excluded = Monitoring.sorted(excluded);
+        restarting = Monitoring.sorted(restarting);
     }
 }

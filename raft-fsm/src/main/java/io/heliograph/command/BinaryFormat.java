@@ -222,10 +222,11 @@ public final class BinaryFormat {
     static void writeAckState(DataOutputStream out, AckState state) throws IOException {
         writeTexts(out, state.verifiedRuns());
         writeHostPorts(out, state.excluded());
+        writeHostPorts(out, state.restarting());
     }
 
     static AckState readAckState(DataInputStream in) throws IOException {
-        return new AckState(readTexts(in), readHostPorts(in));
+        return new AckState(readTexts(in), readHostPorts(in), readHostPorts(in));
     }
 
     /** Writes a byte, 0 or 1, then the settings if it is 1. */
@@ -267,10 +268,8 @@ public final class BinaryFormat {
         writeHostPort(out, reparent.from());
         writeHostPort(out, reparent.to());
         out.writeByte(reparent.phase().wireId());
-        out.writeByte(reparent.earlierMasters().size());
-        for (HostPort master : reparent.earlierMasters()) {
-            writeHostPort(out, master);
-        }
+        writeHostPorts(out, reparent.earlierMasters());
+        writeTexts(out, reparent.unfenced());
         writeSemiSync(out, reparent.semiSync());
         writeHostPorts(out, reparent.baseline().witnesses());
         writeHostPorts(out, reparent.baseline().stoppedReplicas());
@@ -289,7 +288,8 @@ public final class BinaryFormat {
                 readHostPort(in),
                 readHostPort(in),
                 ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
-                readItems(in, in.readUnsignedByte(), BinaryFormat::readHostPort),
+                readHostPorts(in),
+                readTexts(in),
                 new Reparent.Baseline(readSemiSync(in), readHostPorts(in), readHostPorts(in), readString(in)),
                 readHostPorts(in),
                 readString(in),

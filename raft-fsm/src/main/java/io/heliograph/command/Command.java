@@ -177,12 +177,19 @@ public sealed interface Command {
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is running
      * @param phase entered if it directly follows the current one; only {@link PromoteMaster} ends {@code DEMOTING}
+     * @param fenced replaced masters that the leader has seen read-only; see {@link Reparent#unfenced}
      * @param errantServers for the phase {@code DONE}
      */
     record AdvanceReparent(
-            String alias, long reparent, Reparent.Phase phase, List<HostPort> errantServers, List<Step> steps)
+            String alias,
+            long reparent,
+            Reparent.Phase phase,
+            List<HostPort> fenced,
+            List<HostPort> errantServers,
+            List<Step> steps)
             implements Command {
         public AdvanceReparent {
+            fenced = Monitoring.sorted(fenced);
             errantServers = Monitoring.sorted(errantServers);
             steps = List.copyOf(steps);
         }

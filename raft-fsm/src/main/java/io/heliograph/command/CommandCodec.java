@@ -114,6 +114,7 @@ public final class CommandCodec {
                 BinaryFormat.writeString(out, ((AdvanceReparent) command).alias());
                 out.writeLong(((AdvanceReparent) command).reparent());
                 out.writeByte(((AdvanceReparent) command).phase().wireId());
+                BinaryFormat.writeHostPorts(out, ((AdvanceReparent) command).fenced());
                 BinaryFormat.writeHostPorts(out, ((AdvanceReparent) command).errantServers());
                 BinaryFormat.writeSteps(out, ((AdvanceReparent) command).steps());
             }
@@ -213,6 +214,7 @@ public final class CommandCodec {
                     BinaryFormat.readString(in),
                     in.readLong(),
                     BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
+                    BinaryFormat.readHostPorts(in),
                     BinaryFormat.readHostPorts(in),
                     BinaryFormat.readSteps(in));
             case ABORT_REPARENT -> new AbortReparent(BinaryFormat.readString(in), in.readLong());

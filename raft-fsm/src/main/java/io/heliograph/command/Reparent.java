@@ -3,6 +3,7 @@ package io.heliograph.command;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     abort before the promotion
  * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return writable, and servers
  *     may still replicate from them
+ * @param unfenced masters that this or an earlier failover has replaced, and that no leader has seen read-only since; each with the {@link
+ *     KnownServer#run} of the process that was replaced
  * @param errantServers servers that could not rejoin, because they have errant transactions; empty until {@link Phase#DONE}
  * @param reason for the history; after a rollback, its cause
  * @param by the caller; may be empty
@@ -30,6 +33,7 @@ public record Reparent(
         HostPort to,
         Phase phase,
         List<HostPort> earlierMasters,
+        Map<HostPort, String> unfenced,
         Baseline baseline,
         List<HostPort> errantServers,
         String reason,
@@ -109,6 +113,7 @@ public record Reparent(
     public Reparent {
         errantServers = Monitoring.sorted(errantServers);
         earlierMasters = List.copyOf(earlierMasters);
+        unfenced = Map.copyOf(unfenced);
         timeline = List.copyOf(timeline);
         if (reason.length() > Command.MAX_REASON) {
             throw new IllegalArgumentException("a reason has at most " + Command.MAX_REASON + " characters");
@@ -117,7 +122,8 @@ public record Reparent(
 
     /** A reparent for {@link Command.BeginReparent}. */
     public static Reparent of(Kind kind, HostPort from, HostPort to, Baseline baseline, String reason) {
-        return new Reparent(0, kind, from, to, Phase.DEMOTING, List.of(), baseline, List.of(), reason, "", List.of());
+        return new Reparent(
+                0, kind, from, to, Phase.DEMOTING, List.of(), Map.of(), baseline, List.of(), reason, "", List.of());
     }
 
     public boolean isFailover() {
@@ -148,18 +154,60 @@ public record Reparent(
                         .filter(step -> step.type() == Step.Type.WRITES_STOPPED)
                         .limit(1)
                         .toList();
-        return new Reparent(index, kind, from, to, phase, unfinished, baseline, errantServers, reason, caller, outage)
+        Map<HostPort, String> inherited = new HashMap<>(last == null ? Map.of() : last.unfenced);
+        inherited.keySet().retainAll(unfinished);
+        return new Reparent(
+                        index,
+                        kind,
+                        from,
+                        to,
+                        phase,
+                        unfinished,
+                        inherited,
+                        baseline,
+                        errantServers,
+                        reason,
+                        caller,
+                        outage)
                 .with(timeline);
     }
 
-    /** Enters {@link Phase#PROMOTING}. */
-    public Reparent promoting(HostPort master, String why) {
+    /**
+     * Enters {@link Phase#PROMOTING}.
+     *
+     * @param oldRun the {@link KnownServer#run} of the old master; empty if unknown
+     */
+    public Reparent promoting(HostPort master, String why, String oldRun) {
+        Map<HostPort, String> next = new HashMap<>(unfenced);
+        if (isFailover()) {
+            next.put(from, oldRun);
+        }
+        next.remove(master);
         return new Reparent(
-                id, kind, from, master, Phase.PROMOTING, earlierMasters, baseline, errantServers, why, by, timeline);
+                id,
+                kind,
+                from,
+                master,
+                Phase.PROMOTING,
+                earlierMasters,
+                next,
+                baseline,
+                errantServers,
+                why,
+                by,
+                timeline);
+    }
+
+    /** Removes servers from {@link #unfenced}. */
+    public Reparent withFenced(List<HostPort> servers) {
+        Map<HostPort, String> next = new HashMap<>(unfenced);
+        servers.forEach(next::remove);
+        return new Reparent(
+                id, kind, from, to, phase, earlierMasters, next, baseline, errantServers, reason, by, timeline);
     }
 
     public Reparent in(Phase next, List<HostPort> errant) {
-        return new Reparent(id, kind, from, to, next, earlierMasters, baseline, errant, reason, by, timeline);
+        return new Reparent(id, kind, from, to, next, earlierMasters, unfenced, baseline, errant, reason, by, timeline);
     }
 
     /** Appends to the timeline. Skips a step that it has, because a command whose outcome is unknown is repeated. */
@@ -181,6 +229,7 @@ public record Reparent(
                     .findFirst()
                     .orElseThrow());
         }
-        return new Reparent(id, kind, from, to, phase, earlierMasters, baseline, errantServers, reason, by, all);
+        return new Reparent(
+                id, kind, from, to, phase, earlierMasters, unfenced, baseline, errantServers, reason, by, all);
     }
 }

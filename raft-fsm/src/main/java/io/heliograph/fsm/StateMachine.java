@@ -297,7 +297,10 @@ public final class StateMachine {
                         verifiedRuns,
                         settings.policy().semiSync().equals(cluster.policy().semiSync())
                                 ? cluster.acks().excluded()
-                                : List.of()));
+                                : List.of(),
+                        cluster.acks().restarting().stream()
+                                .filter(servers::contains)
+                                .toList()));
     }
 
     private static Refused concurrentChange(String alias) {
@@ -411,7 +414,7 @@ public final class StateMachine {
             return withoutKeys(false);
         }
         Reparent next = reparentOf(cluster)
-                .promoting(set.master().address(), set.reason())
+                .promoting(set.master().address(), set.reason(), runOfMaster(cluster))
                 .with(command.steps());
         if (next.to().equals(cluster.master().address()) && !now.isBlank(cluster)) {
             now.clusters().put(cluster.withReparent(next));
@@ -448,6 +451,17 @@ public final class StateMachine {
         return done;
     }
 
+    /** With semi-sync, the leader records a restart of the master sooner than it records the identities of all servers. */
+    private static String runOfMaster(RegisteredCluster cluster) {
+        HostPort master = cluster.master().address();
+        return Optional.ofNullable(cluster.acks().verifiedRuns().get(master))
+                .or(() -> cluster.monitoring().orElseThrow().known().stream()
+                        .filter(each -> each.server().equals(master))
+                        .map(KnownServer::run)
+                        .findFirst())
+                .orElse("");
+    }
+
     /** Whether cooldown or maintenance forbids an automatic failover. Neither forbids making the same master writable again. */
     private static boolean isRestricted(RegisteredCluster cluster, Reparent reparent, long time) {
         return !reparent.to().equals(reparent.from())
@@ -465,7 +479,7 @@ public final class StateMachine {
         Optional<RegisteredCluster> known = running(now, command.alias())
                 .filter(cluster -> reparentOf(cluster).id() == command.reparent());
         known.ifPresent(cluster -> {
-            Reparent current = reparentOf(cluster);
+            Reparent current = reparentOf(cluster).withFenced(command.fenced());
             boolean isNext = current.phase() == Reparent.Phase.PROMOTING
                     ? command.phase() == Reparent.Phase.REPOINTING
                     : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;
@@ -485,7 +499,7 @@ public final class StateMachine {
         String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
         Reparent aborted = reparentOf(cluster).with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
         if (cluster.isDemoting()) {
-            aborted = aborted.promoting(aborted.from(), reason);
+            aborted = aborted.promoting(aborted.from(), reason, "");
         }
         boolean rollsBack = cluster.isDemoting() && !aborted.isFailover();
         boolean wouldRestart =

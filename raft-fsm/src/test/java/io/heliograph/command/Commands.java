@@ -63,6 +63,7 @@ final class Commands {
             IPV6.address(),
             Reparent.Phase.DEMOTING,
             List.of(IPV6.address()),
+            Map.of(IPV6.address(), "1700000000"),
             new Reparent.Baseline(
                     new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
                     List.of(IPV6.address()),
@@ -138,12 +139,23 @@ final class Commands {
                         REPARENT.timeline()));
         examples.put(
                 "command-advance-reparent",
-                new AdvanceReparent("orders", 7, Reparent.Phase.DONE, List.of(IPV6.address()), REPARENT.timeline()));
+                new AdvanceReparent(
+                        "orders",
+                        7,
+                        Reparent.Phase.DONE,
+                        List.of(IPV4.address()),
+                        List.of(IPV6.address()),
+                        REPARENT.timeline()));
         examples.put("command-abort-reparent", new AbortReparent("orders", 1_700_000_000_000L));
         examples.put(
                 "command-set-ack-state",
                 new SetAckState(
-                        "orders", 7, new AckState(Map.of(IPV4.address(), "1700000000"), List.of(IPV6.address()))));
+                        "orders",
+                        7,
+                        new AckState(
+                                Map.of(IPV4.address(), "1700000000"),
+                                List.of(IPV6.address()),
+                                List.of(IPV4.address()))));
         examples.put(
                 "command-pause",
                 new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
@@ -204,6 +216,7 @@ final class Commands {
                         to,
                         phase,
                         servers,
+                        Map.of(to, text),
                         new Reparent.Baseline(new SemiSync(servers, servers.size(), number), servers, servers, text),
                         servers,
                         text,
@@ -231,7 +244,12 @@ final class Commands {
                 AdvanceReparent.class,
                 Combinators.combine(names(), reparents)
                         .as((alias, each) -> new AdvanceReparent(
-                                alias, each.id(), each.phase(), each.errantServers(), each.timeline())),
+                                alias,
+                                each.id(),
+                                each.phase(),
+                                List.of(IPV4.address()),
+                                each.errantServers(),
+                                each.timeline())),
                 AbortReparent.class,
                 Combinators.combine(names(), Arbitraries.longs()).as(AbortReparent::new),
                 SetAckState.class,
@@ -239,7 +257,10 @@ final class Commands {
                         .as((alias, each) -> new SetAckState(
                                 alias,
                                 each.id(),
-                                new AckState(Map.of(each.from(), each.reason()), each.errantServers()))));
+                                new AckState(
+                                        Map.of(each.from(), each.reason()),
+                                        each.errantServers(),
+                                        each.earlierMasters()))));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMonitoring() {

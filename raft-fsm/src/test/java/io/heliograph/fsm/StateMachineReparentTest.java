@@ -37,7 +37,7 @@ class StateMachineReparentTest {
     private static final HostPort DB1 = HostPort.parse("db1:3306");
     private static final HostPort DB2 = HostPort.parse("db2:3306");
 
-    private static final AckState ACKS = new AckState(Map.of(DB2, "run"), List.of(DB2));
+    private static final AckState ACKS = new AckState(Map.of(DB2, "run"), List.of(DB2), List.of());
 
     private final Machine m = new Machine();
 
@@ -71,7 +71,7 @@ class StateMachineReparentTest {
     }
 
     private void advance(Phase phase, Step... steps) {
-        m.done(new AdvanceReparent("orders", reparent().id(), phase, List.of(), List.of(steps)));
+        m.done(new AdvanceReparent("orders", reparent().id(), phase, List.of(), List.of(), List.of(steps)));
     }
 
     private CommandResult begin(Kind kind, HostPort to) {
@@ -136,7 +136,7 @@ class StateMachineReparentTest {
         long replaced = reparent().id();
         runUntil(Kind.FORCED_FAILOVER, Phase.PROMOTING);
 
-        assertThat(m.done(new AdvanceReparent("orders", replaced, Phase.REPOINTING, List.of(), List.of()))
+        assertThat(m.done(new AdvanceReparent("orders", replaced, Phase.REPOINTING, List.of(), List.of(), List.of()))
                         .changed())
                 .isFalse();
         assertThat(reparent().phase()).isEqualTo(Phase.PROMOTING);
@@ -381,7 +381,7 @@ class StateMachineReparentTest {
                 .isEqualTo("alice");
         assertThat(promote(id, "db1:3306")).as("named already").isFalse();
         advance(Phase.REPOINTING);
-        m.done(new AdvanceReparent("orders", id, Phase.DONE, List.of(DB1), List.of()));
+        m.done(new AdvanceReparent("orders", id, Phase.DONE, List.of(), List.of(DB1), List.of()));
         assertThat(reparent().phase()).isEqualTo(Phase.DONE);
         assertThat(reparent().errantServers()).containsExactly(DB1);
     }

@@ -119,7 +119,8 @@ final class Execution {
                         events -> events.value().result().ifPresent(attempt::setDisabledEvents));
             }
         }
-        if (!steps.isEmpty() && (hasRecordedBlocker || reparent.phase() == Reparent.Phase.REPOINTING)) {
+        if (!attempt.newlyFenced(reparent).isEmpty()
+                || (!steps.isEmpty() && (hasRecordedBlocker || reparent.phase() == Reparent.Phase.REPOINTING))) {
             recordSteps(reparent);
         }
         boolean isProgress = runs.stream().anyMatch(run -> !run.operation().equals(lastOperations.get(run.server())));
@@ -261,8 +262,13 @@ final class Execution {
         }
         int sent = steps.size();
         loop.await(
-                new Call.Commit(
-                        new Command.AdvanceReparent(alias, reparent.id(), enter.phase(), enter.errantServers(), all)),
+                new Call.Commit(new Command.AdvanceReparent(
+                        alias,
+                        reparent.id(),
+                        enter.phase(),
+                        attempt.newlyFenced(reparent),
+                        enter.errantServers(),
+                        all)),
                 done -> {
                     if (!done.value()) {
                         return;
@@ -285,7 +291,8 @@ final class Execution {
         List<Step> taken = List.copyOf(steps);
         steps.clear();
         context.call(
-                new Call.Commit(new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), List.of(), taken)),
+                new Call.Commit(new Command.AdvanceReparent(
+                        alias, reparent.id(), reparent.phase(), attempt.newlyFenced(reparent), List.of(), taken)),
                 done -> {
                     if (!done.value()) {
                         steps.addAll(0, taken); // the state machine drops a step that it has already

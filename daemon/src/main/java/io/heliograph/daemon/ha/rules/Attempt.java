@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -10,6 +11,8 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -35,6 +38,9 @@ public final class Attempt {
     final Streak lacksAcks = new Streak();
     /** Every server replicates from the new master. */
     final Streak repointed = new Streak();
+
+    /** The {@link Reparent#unfenced} masters that this leader has seen read-only. */
+    final Set<HostPort> fenced = new HashSet<>();
 
     /** The old master's GTID set after a marker transaction. */
     @Nullable
@@ -76,6 +82,11 @@ public final class Attempt {
 
     public long id() {
         return id;
+    }
+
+    /** The masters that this leader has seen read-only, but that the log still lists as unfenced. */
+    public List<HostPort> newlyFenced(Reparent reparent) {
+        return fenced.stream().filter(reparent.unfenced()::containsKey).toList();
     }
 
     /** Time since this leader began or resumed the reparent. */

@@ -43,11 +43,6 @@ final class Promotion {
     }
 
     List<Action> next() {
-        if (round.isReachable(reparent.from())
-                && !round.at(reparent.from()).writable()
-                && attempt.demotedGtids == null) {
-            attempt.demotedGtids = round.at(reparent.from()).server().executed();
-        }
         if (reparent.phase() == Reparent.Phase.PROMOTING) {
             return Round.firstOf(
                     this::awaitMaster,
@@ -57,9 +52,7 @@ final class Promotion {
                     this::promoteMaster);
         }
         if (!round.isReachable(master) || !round.at(master).writable()) {
-            return Round.firstOf(
-                    this::fenceUndemotedMaster,
-                    () -> Round.await(master, round.isReachable(master) ? "is read-only" : "is unreachable", ""));
+            return Round.await(master, round.isReachable(master) ? "is read-only" : "is unreachable", "");
         }
         List<Action> actions = new ArrayList<>(maintainMaster());
         actions.addAll(repointServers());
@@ -74,9 +67,7 @@ final class Promotion {
     private List<Action> awaitMaster() {
         return round.isReachable(master)
                 ? List.of()
-                : Round.firstOf(
-                        this::fenceUndemotedMaster,
-                        () -> Round.await(master, "is published, but unreachable", Replicas.force(cluster)));
+                : Round.await(master, "is published, but unreachable", Replicas.force(cluster));
     }
 
     private List<Action> finishPromotion() {
@@ -124,24 +115,6 @@ final class Promotion {
     }
 
     // ---- repointing
-
-    /**
-     * Without a writable master, an operator may be promoting another server by hand. Only the process that was replaced is fenced then,
-     * if it has never been seen read-only.
-     */
-    private List<Action> fenceUndemotedMaster() {
-        HostPort old = reparent.from();
-        boolean isUndemoted = reparent.isFailover()
-                && !old.equals(master)
-                && attempt.demotedGtids == null
-                && round.isReachable(old)
-                && round.at(old).writable()
-                && Replicas.known(cluster, old)
-                        .filter(known ->
-                                known.run().equals(round.at(old).server().run()))
-                        .isPresent();
-        return isUndemoted ? Round.run(old, new Operation.Fence()) : List.of();
-    }
 
     /** Scheduled events are enabled only when commits can complete, because {@code ALTER EVENT} would block, too. */
     private List<Action> maintainMaster() {

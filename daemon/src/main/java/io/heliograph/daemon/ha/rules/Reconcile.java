@@ -54,12 +54,15 @@ public final class Reconcile {
                     repairs.add(new Action.Run(
                             server, new Operation.Repoint(master, at.errant(), isSemiSync && !isLeaving, true)));
                 }
-            } else if (isSemiSync && isLeaving && Replicas.isApplierRunning(at) && (sendsAcks || !isStarted)) {
+            } else if (isSemiSync && isLeaving && Replicas.isApplierRunning(at) && !isStarted) {
                 repairs.add(new Action.Run(
                         server, sendsAcks ? new Operation.StopReceiver() : new Operation.StartReplication(false)));
-            } else if (isSemiSync && !isLeaving && isStarted && !sendsAcks) {
-                // a restart turns the ACKs off, because it can lose acknowledged transactions with the relay log
-                repairs.add(new Action.Run(server, new Operation.StartReplication(true)));
+            } else if (isSemiSync && cluster.acks().restarting().contains(server)) {
+                if (isLeaving && sendsAcks && Replicas.isApplierRunning(at)) {
+                    repairs.add(new Action.Run(server, new Operation.StopReceiver()));
+                } else if (!isLeaving && (isStarted ? !sendsAcks : Replicas.isApplierRunning(at))) {
+                    repairs.add(new Action.Run(server, new Operation.StartReplication(true)));
+                }
             }
         }
         return repairs;
@@ -70,6 +73,7 @@ public final class Reconcile {
             RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Evidence evidence, long millis) {
         Map<HostPort, String> verified = new HashMap<>(cluster.acks().verifiedRuns());
         Set<HostPort> excluded = new HashSet<>(cluster.acks().excluded());
+        Set<HostPort> restarting = new HashSet<>(cluster.acks().restarting());
         List<HostPort> servers = cluster.policy().semiSync().servers();
         verified.keySet().retainAll(servers);
         for (HostPort server : servers) {
@@ -85,8 +89,15 @@ public final class Reconcile {
                             && checkpoint.filter(status.retrieved()::contains).isPresent()) {
                 verified.put(server, status.run());
             }
+            boolean isLeaving = isLeaving(cluster, view, server, millis);
+            if (Replicas.isReceiverStarted(at) && status.isSemiSyncReplica() == isLeaving) {
+                // also after a restart of the server: that turns its ACKs off, because it can lose the relay log
+                restarting.add(server);
+            } else if (at.source() == null || (Replicas.isReceiverStarted(at) && checkpoint.isPresent())) {
+                restarting.remove(server);
+            }
             boolean isHalfStopped = Replicas.isApplierRunning(at) && !Replicas.isReceiverStarted(at);
-            if (status.isSemiSyncReplica() || !isLeaving(cluster, view, server, millis)) {
+            if (status.isSemiSyncReplica() || !isLeaving) {
                 excluded.remove(server);
             } else if (!isHalfStopped
                     && checkpoint
@@ -99,7 +110,7 @@ public final class Reconcile {
                 excluded.add(server);
             }
         }
-        return new AckState(verified, List.copyOf(excluded));
+        return new AckState(verified, List.copyOf(excluded), List.copyOf(restarting));
     }
 
     /** Whether a semi-sync replica is in maintenance, and the master can commit without it. */

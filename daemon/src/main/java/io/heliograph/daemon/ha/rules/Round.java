@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,10 +29,30 @@ public record Round(
 
     /** Returns the actions that are due. */
     public List<Action> next() {
-        if (!cluster.isDemoting()) {
-            return new Promotion(this).next();
+        List<Action> actions = new ArrayList<>(fenceReplacedMasters());
+        if (cluster.isDemoting()) {
+            actions.addAll(reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next());
+        } else {
+            actions.addAll(new Promotion(this).next());
         }
-        return reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next();
+        return actions.stream().distinct().toList();
+    }
+
+    /**
+     * In every phase, even while no master is writable and an operator may be promoting a server by hand: the process that was replaced has
+     * never been read-only, so that no operator has promoted it.
+     */
+    private List<Action> fenceReplacedMasters() {
+        List<Action> fences = new ArrayList<>();
+        view().forEach((server, at) -> {
+            String run = reparent().unfenced().get(server);
+            if (run != null && !at.writable()) {
+                attempt.fenced.add(server);
+            } else if (at.server().run().equals(run) && !attempt.fenced.contains(server)) {
+                fences.addAll(run(server, new Operation.Fence()));
+            }
+        });
+        return fences;
     }
 
     /** Returns the actions of the first phase that has any. */

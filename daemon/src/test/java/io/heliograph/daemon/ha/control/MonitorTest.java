@@ -813,9 +813,9 @@ class MonitorTest {
 
         node.apply(new Command.PromoteMaster(reparent().id(), node.setMaster("orders", DB2), List.of()));
         node.apply(new Command.AdvanceReparent(
-                "orders", reparent().id(), Reparent.Phase.REPOINTING, List.of(), List.of()));
-        node.apply(
-                new Command.AdvanceReparent("orders", reparent().id(), Reparent.Phase.DONE, List.of(DB1), List.of()));
+                "orders", reparent().id(), Reparent.Phase.REPOINTING, List.of(), List.of(), List.of()));
+        node.apply(new Command.AdvanceReparent(
+                "orders", reparent().id(), Reparent.Phase.DONE, List.of(), List.of(DB1), List.of()));
         observed = Map.of(
                 DB1, ProbeResult.reachable(false, null, false),
                 DB2, ProbeResult.reachable(true, null, false),

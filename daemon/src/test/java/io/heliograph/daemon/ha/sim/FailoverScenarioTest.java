@@ -748,6 +748,39 @@ class FailoverScenarioTest extends Scenario {
         sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_replaced_master_returns_while_its_restarted_successor_is_down_then_it_is_fenced(boolean isSemiSync) {
+        start(isSemiSync ? Setup.semiSync(MYSQL, 3) : Setup.asynchronous(MYSQL, 3));
+        db1.freeze();
+        expectMaster(db2);
+        db2.restart(true);
+        sim.expect("db2 is writable again", 5_000, db2::isWritable);
+        db2.kill();
+
+        db1.thaw();
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_the_operator_promotes_a_fenced_master_by_hand_then_the_next_leader_does_not_fence_it_again() {
+        start(Setup.asynchronous(MYSQL, 4));
+        last.kill(); // keeps the failover from completing
+        sim.run(4_000);
+        db1.freeze();
+        expectMaster(db2);
+        db1.thaw();
+        sim.expect("the log says that db1 is fenced", 3_000, () -> sim.reparent()
+                .unfenced()
+                .isEmpty());
+
+        db2.kill();
+        sim.operator.promoteByHand(db1, false);
+        sim.log.elect(sim.nodes.get(1));
+
+        sim.expectAlways("db1 is writable", 10_000, db1::isWritable);
+    }
+
     @Test
     void when_the_keys_of_the_new_master_were_blank_for_a_while_then_the_old_master_is_still_fenced() {
         Setup setup = Setup.asynchronous(MYSQL, 3);

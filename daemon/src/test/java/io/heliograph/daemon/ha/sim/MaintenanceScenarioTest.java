@@ -6,6 +6,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Readiness;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,6 +70,33 @@ class MaintenanceScenarioTest extends Scenario {
         sim.expectAlways("applications can write", 3_000, liveness::isServed);
         assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
                 .anyMatch(blocker -> blocker.message().startsWith("stopping db3:3306 will block writes"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"disable ACKs", "start replica"})
+    void when_maintenance_ends_and_the_leader_dies_while_the_receiver_is_stopped_then_it_is_started_again(
+            String statement) {
+        start(Setup.semiSync(MYSQL, 3));
+        BooleanSupplier isStopped = interfereOnce(db2, statement, Simulation.Interference.late(HOUR));
+        sim.operator.pause(db2, HOUR);
+        sim.expect("the receiver is stopped", 5_000, isStopped);
+
+        sim.operator.pause(db2, 0);
+        sim.leader().kill();
+
+        sim.expect("db2 sends ACKs", 10_000, () -> db2.replicatesFrom(db1) && db2.isAcknowledging());
+    }
+
+    @Test
+    void when_the_operator_stops_a_receiver_after_maintenance_then_it_stays_stopped() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(db2, 5_000);
+        sim.run(12_000);
+        assertThat(db2.isAcknowledging()).isTrue();
+
+        db2.stopReceiver();
+
+        sim.expectAlways("db2 is stopped", 10_000, () -> !db2.isReplicating());
     }
 
     @Test

@@ -293,7 +293,8 @@ final class Simulation {
                             .map(HostPort::host)
                             .sorted()
                             .toList()
-                    + ", excluded " + acks.state().excluded();
+                    + ", excluded " + acks.state().excluded() + ", restarting "
+                    + acks.state().restarting();
         }
         return command.type().toString();
     }

@@ -78,7 +78,7 @@ class AbortApiTest {
 
     private void advance(Phase phase, Step... steps) {
         commit(new Command.AdvanceReparent(
-                "orders", cluster().reparentOrNull().id(), phase, List.of(), List.of(steps)));
+                "orders", cluster().reparentOrNull().id(), phase, List.of(), List.of(), List.of(steps)));
     }
 
     private JsonNode abort() {

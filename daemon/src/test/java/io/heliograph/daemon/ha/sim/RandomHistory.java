@@ -117,7 +117,8 @@ final class RandomHistory {
     /** Whether the master has stayed the same for long enough that readiness reflects the lasting faults. */
     private boolean awaitSteadyState() {
         SimServer master = sim.master();
-        return !sim.runUntil(() -> sim.master() != master || !liveness.isServed(), 6_000);
+        long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + 6_000;
+        return !sim.runUntil(() -> sim.master() != master || !liveness.isServed(), millis);
     }
 
     private void failMaster() {

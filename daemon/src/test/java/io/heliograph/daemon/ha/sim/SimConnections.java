@@ -213,8 +213,9 @@ final class SimConnections {
             Simulation.Interference fault = sim.interference.apply(server, execution.statement());
             sim.safety.onStatement(node, call);
             if (!fault.equals(Simulation.Interference.NONE)) {
-                sim.safety.onInterference(
-                        server, fault.losesResponse() ? STATEMENT_TIMEOUT_MILLIS : fault.delayMillis());
+                long millis = fault.losesResponse() ? STATEMENT_TIMEOUT_MILLIS : fault.delayMillis();
+                sim.safety.onInterference(server, millis);
+                sim.interferenceEndsAt = Math.max(sim.interferenceEndsAt, sim.now() + millis);
             }
             boolean isDemote = call.operation() instanceof Operation.Demote;
             process.after(isDemote ? QUERY_TIMEOUT_MILLIS : STATEMENT_TIMEOUT_MILLIS, () -> {

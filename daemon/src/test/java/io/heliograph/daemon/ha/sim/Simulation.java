@@ -82,6 +82,9 @@ final class Simulation {
     /** Sees each effect after the environment has begun to carry it out. */
     BiConsumer<SimNode, Effect> effectListener = (node, effect) -> {};
 
+    /** When the last statement that a fault has delayed, or whose response it has dropped, ends or times out. */
+    long interferenceEndsAt;
+
     private final PriorityQueue<Scheduled> queue = new PriorityQueue<>();
     private final List<Line> trace = new ArrayList<>();
     private final String[] shown = new String[Network.DATA_CENTRES];

@@ -72,15 +72,10 @@ final class LiveEnvironment implements AutoCloseable {
     private final Map<String, ClusterStatus> statuses = new ConcurrentHashMap<>();
     /** The probe that has resolved each server's host name. */
     private final Map<HostPort, DatabaseProbe> probedBy = new ConcurrentHashMap<>();
-    /** Servers that did not respond to their last probe. */
-    private final Set<HostPort> unreachable = ConcurrentHashMap.newKeySet();
     /** A token for each cluster with admin connections, replaced after {@link Effect.Release}. */
     private final Map<String, Object> sessions = new ConcurrentHashMap<>();
 
-    private final ExecutorService statementThreads = pool("admin", 128);
-    /** For {@link #unreachable} servers, whose timeouts must not delay the statements for other servers. */
-    private final ExecutorService timeoutThreads = pool("admin-unreachable", 64);
-
+    private final AdminThreads adminThreads = new AdminThreads();
     private final ExecutorService hookThreads = pool("hook", 64);
     private final ExecutorService commitThreads = pool("commit", 4);
 
@@ -181,7 +176,7 @@ final class LiveEnvironment implements AutoCloseable {
         } else if (effect instanceof Effect.Disconnect disconnect) {
             HostPort server = disconnect.server();
             probedBy.remove(server);
-            unreachable.remove(server);
+            adminThreads.setUnreachable(server, false);
             settings.probes().values().forEach(probe -> probe.forget(server));
         } else if (effect instanceof Effect.TransferLeadership) {
             transferLeadership();
@@ -239,10 +234,10 @@ final class LiveEnvironment implements AutoCloseable {
     }
 
     private void onServer(long id, HostPort server, Supplier<Outcome<?>> request) {
-        ExecutorService threads = unreachable.contains(server) ? timeoutThreads : statementThreads;
+
         complete(
                 id,
-                () -> CompletableFuture.supplyAsync(request, threads),
+                () -> adminThreads.submit(server, request),
                 failure -> Outcome.failed(Outcome.State.NOT_SENT, failure.toString()));
     }
 
@@ -253,13 +248,8 @@ final class LiveEnvironment implements AutoCloseable {
         return probe.probe(server, call.maxConnectionAge())
                 .thenApply(Outcome::ok)
                 .exceptionally(DatabaseProbe::outcomeOf)
-                .whenComplete((outcome, never) -> {
-                    if (outcome.state() == Outcome.State.UNREACHABLE && probedBy.containsKey(server)) {
-                        unreachable.add(server);
-                    } else {
-                        unreachable.remove(server);
-                    }
-                });
+                .whenComplete((outcome, never) -> adminThreads.setUnreachable(
+                        server, outcome.state() == Outcome.State.UNREACHABLE && probedBy.containsKey(server)));
     }
 
     private CompletableFuture<Boolean> barrier() {
@@ -334,7 +324,9 @@ final class LiveEnvironment implements AutoCloseable {
     @Override
     public void close() {
         loop.close();
-        List.of(statementThreads, timeoutThreads, hookThreads, commitThreads).forEach(ExecutorService::shutdownNow);
+        adminThreads.close();
+        hookThreads.shutdownNow();
+        commitThreads.shutdownNow();
         admins.close();
         settings.probes().values().forEach(DatabaseProbe::close);
     }

@@ -241,7 +241,7 @@ public final class Daemon implements AutoCloseable {
         FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes, FormatLevel.SUPPORTED.highest());
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
         AddressRefresher names = new AddressRefresher(log, machine::state, writes);
-        parts.add(PeriodicTask.start("name-follower", AddressRefresher.PAUSE, names::round));
+        parts.add(PeriodicTask.start("address-refresher", AddressRefresher.PAUSE, names::round));
     }
 
     private static void startNotifiers(

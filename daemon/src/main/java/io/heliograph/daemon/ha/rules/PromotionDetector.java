@@ -513,12 +513,11 @@ public final class PromotionDetector {
         if (status.blockedWrites() != null) {
             return about(Condition.WRITES_BLOCKED, published, "responds, but " + status.blockedWrites());
         }
-        if (rivals.stream()
-                .anyMatch(server -> view.get(server).server().executed().isUnrelatedTo(status.executed()))) {
-            return about(
-                    Condition.ERRANT_TRANSACTIONS,
-                    rivals.get(0),
-                    "accepts writes, and has the data of another cluster");
+        for (HostPort rival : rivals) {
+            if (view.get(rival).server().executed().isUnrelatedTo(status.executed())) {
+                return about(
+                        Condition.ERRANT_TRANSACTIONS, rival, "accepts writes, and has the data of another cluster");
+            }
         }
         if (!rivals.isEmpty()) {
             return about(

@@ -318,7 +318,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
                 .toList();
         if (time == null || clusters.isEmpty()) {
             return OrchestratorResponses.error(
-                    time == null ? "'" + text + "' " + Durations.HINT : "no watched cluster has the server " + name);
+                    time == null ? "'" + text + "' " + Durations.HINT : "no monitored cluster has the server " + name);
         }
         ApiResponse last = OrchestratorResponses.error("");
         for (String alias : clusters) {

@@ -51,7 +51,7 @@ public record HealthApi(LocalNode node, Metrics metrics) {
         RegisteredCluster cluster = node.cluster(alias);
         HostPort master = cluster.master().address();
         if (node.state().isBlank(cluster)) {
-            return ApiResponse.text(409, "not the master: there is none, since " + master + " is gone\n");
+            return ApiResponse.text(409, "not the master: there is none, since " + master + " is dead\n");
         }
         return master.equals(asked)
                 ? ApiResponse.text(200, "master\n")

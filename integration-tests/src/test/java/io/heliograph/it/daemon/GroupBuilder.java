@@ -19,6 +19,7 @@ public final class GroupBuilder {
     private Duration electionTimeout = Duration.ofMillis(750);
     private Duration snapshotAfterFailover = Duration.ofSeconds(10);
     private boolean relays;
+    private Map<String, String> environment = Map.of();
     private Map<String, Object> topology = Map.of();
     private @Nullable Certificates certificates;
     private @Nullable TestCredentials credentials;
@@ -63,6 +64,12 @@ public final class GroupBuilder {
     /** Sets the section {@code topology} of every node. */
     public GroupBuilder topology(Map<String, Object> section) {
         topology = section;
+        return this;
+    }
+
+    /** Adds variables to the environment of every node's process. */
+    public GroupBuilder environment(Map<String, String> variables) {
+        environment = variables;
         return this;
     }
 
@@ -140,7 +147,14 @@ public final class GroupBuilder {
         files.write(configuration(id, own, members, files), stores.getOrDefault(id, List.of()));
         Path script = Distribution.script();
         return new HeliographNode(
-                id, URI.create(httpUrl(own)), script, files.directory(), files.config(), files.data(), credentials);
+                id,
+                URI.create(httpUrl(own)),
+                script,
+                files.directory(),
+                files.config(),
+                files.data(),
+                credentials,
+                environment);
     }
 
     private Map<String, Object> configuration(String id, Ports own, Map<String, Ports> members, NodeFiles files) {

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
@@ -36,14 +37,17 @@ public final class HeliographNode {
             TestDirectory directory,
             Path configFile,
             Path dataDir,
-            @Nullable TestCredentials credentials) {
+            @Nullable TestCredentials credentials,
+            Map<String, String> environment) {
         this.id = id;
         this.httpUri = httpUri;
         this.script = script;
         this.configFile = configFile;
         this.dataDir = dataDir;
-        this.process =
-                new ProcessHost(directory, List.of(script.toString(), "server", "--config", configFile.toString()));
+        List<String> command = new ArrayList<>(List.of("env"));
+        environment.forEach((name, value) -> command.add(name + "=" + value));
+        command.addAll(List.of(script.toString(), "server", "--config", configFile.toString()));
+        this.process = new ProcessHost(directory, environment.isEmpty() ? command.subList(1, command.size()) : command);
         this.http = new JsonClient(httpUri, credentials);
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.io.IOException;
@@ -92,7 +93,7 @@ class FailoverDecisionsIT extends ReparentFixture {
                 StandardOpenOption.APPEND);
     }
 
-    // ---- maintenance and pauses
+    // ---- maintenance, pauses and restarts
 
     @Test
     void when_a_semi_sync_replica_is_stopped_for_maintenance_then_the_master_fails_over_without_loss()
@@ -175,6 +176,20 @@ class FailoverDecisionsIT extends ReparentFixture {
 
     private void assertOnlySecondServerStaysWritable() {
         await().during(SEVERAL_ROUNDS).atMost(SOON).until(() -> !isWritable(1) && isWritable(2) && !isWritable(3));
+    }
+
+    @Test
+    void when_every_node_starts_after_the_master_has_died_then_the_leader_fails_over() throws Exception {
+        replicateSemiSynchronously();
+        enableAutoFailover(Map.of());
+        write(1);
+        group.nodes().forEach(HeliographNode::kill9);
+        databases.server(1).stop();
+
+        group.startAll();
+
+        awaitMaster(2);
+        assertThat(query(2, "select count(*) from notes")).isEqualTo("1");
     }
 
     // ---- data loss

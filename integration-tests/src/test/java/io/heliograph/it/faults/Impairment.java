@@ -10,13 +10,13 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Makes the disk of a node slow or full, or shifts its clock, through a library that its process loads ({@code faults.c}). */
-final class Impairment {
+public final class Impairment {
     private static final String LIBRARY = System.getProperty("heliograph.faults.library", "");
     private static final int FIELDS = 3;
 
     private final Path file;
 
-    Impairment(Path directory) {
+    public Impairment(Path directory) {
         file = directory.resolve("faults");
         end();
     }
@@ -28,13 +28,16 @@ final class Impairment {
 
     /** Variables for the process of the node. */
     static Map<String, String> environment(Path directory) {
-        return isPossible()
-                ? Map.of(
-                        "LD_PRELOAD",
-                        LIBRARY,
-                        "NODE_FAULTS",
-                        directory.resolve("faults").toString())
-                : Map.of();
+        return isPossible() ? environment(directory, Path.of(LIBRARY)) : Map.of();
+    }
+
+    /** As {@link #environment(Path)}, for a test that has compiled the library itself. */
+    public static Map<String, String> environment(Path directory, Path library) {
+        return Map.of(
+                "LD_PRELOAD",
+                library.toString(),
+                "NODE_FAULTS",
+                directory.resolve("faults").toString());
     }
 
     void slowDisk(Duration fsync) {
@@ -45,7 +48,7 @@ final class Impairment {
         set(0, 1, 0);
     }
 
-    void shiftClock(Duration ahead) {
+    public void shiftClock(Duration ahead) {
         set(0, 0, ahead.toSeconds());
     }
 

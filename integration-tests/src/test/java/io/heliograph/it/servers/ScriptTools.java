@@ -1,9 +1,10 @@
 package io.heliograph.it.servers;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
-/** Programs that operators' scripts and alert rules need. */
+/** Programs that operators' scripts, alert rules and injected faults need. */
 public final class ScriptTools {
 
     private ScriptTools() {}
@@ -15,6 +16,15 @@ public final class ScriptTools {
         Path curl = ServerBinaries.curl().orElseThrow(() -> ServerBinaries.missing("curl"));
         Path jq = ServerBinaries.jq().orElseThrow(() -> ServerBinaries.missing("jq"));
         return Map.of("CURL", curl.toString(), "JQ", jq.toString());
+    }
+
+    /** Compiles {@code faults.c} into a directory, and returns the library. Skips or fails the test if there is no C compiler. */
+    public static Path faultsLibrary(Path directory) {
+        Path cc = ServerBinaries.cc().orElseThrow(() -> ServerBinaries.missing("cc"));
+        Path source = Documentation.file("integration-tests/src/test/native/faults.c");
+        Path library = directory.resolve("faults.so");
+        Commands.run(List.of(cc.toString(), "-shared", "-fPIC", "-o", library.toString(), source.toString(), "-ldl"));
+        return library;
     }
 
     /** Tests alert rules. Skips or fails the test if it is not installed. */

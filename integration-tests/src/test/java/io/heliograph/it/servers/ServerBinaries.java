@@ -118,6 +118,10 @@ final class ServerBinaries {
         return find("JQ", "jq");
     }
 
+    static Optional<Path> cc() {
+        return find("CC", "cc");
+    }
+
     static Optional<Path> promtool() {
         return find("PROMTOOL", "promtool");
     }

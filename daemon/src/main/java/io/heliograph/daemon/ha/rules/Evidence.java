@@ -32,12 +32,18 @@ public final class Evidence {
     /** Automatic failover is suspended when the master's commits have not waited for enough ACKs for this long. */
     private static final Duration SEMI_SYNC_GRACE = Duration.ofSeconds(2);
 
+    /** The restart of a receiver is over when it has run for this long. A single probe can predate the statement that stops it. */
+    private static final Duration RESTART_QUIET_PERIOD = Duration.ofSeconds(1);
+
     /** A replica, for as long as its process, its semi-sync setting and its maintenance stay the same. */
     private static final class Replica {
         private final String run;
         private final boolean sendsAcks;
         /** A probe from before its maintenance does not show that its ACKs are still off. */
         private final long maintenanceUntil;
+
+        /** Its receiver runs, although the log lists it as restarting. */
+        private final Streak restarted = new Streak();
 
         private final Moment since;
         /** The master's first position after {@link #since}. It includes every write that the replica acknowledged before. */
@@ -81,11 +87,14 @@ public final class Evidence {
             }
             if (status != null) {
                 long until = cluster.restrictions().pausedUntil(server);
-                replicas.compute(
+                Replica replica = replicas.compute(
                         server,
                         (unused, known) -> known != null && known.isUnchanged(status, until)
                                 ? known
                                 : new Replica(status, until, probe.received()));
+                replica.restarted.observe(
+                        probe,
+                        status.isReplicating() && cluster.acks().restarting().contains(server));
             }
         } else if (state == Outcome.State.UNREACHABLE) {
             silent = silent == null ? probe.sent() : silent;
@@ -151,6 +160,12 @@ public final class Evidence {
 
     public boolean mustSuspend() {
         return withoutSemiSync.heldFor(SEMI_SYNC_GRACE);
+    }
+
+    /** Whether the leader's restart of this replica's receiver is over. */
+    boolean hasRestarted(HostPort server) {
+        Replica replica = replicas.get(server);
+        return replica != null && replica.restarted.heldFor(RESTART_QUIET_PERIOD);
     }
 
     /** A GTID set that includes every write that this replica acknowledged before its last restart or change of its semi-sync setting. */

@@ -93,7 +93,7 @@ public final class Reconcile {
             if (Replicas.isReceiverStarted(at) && status.isSemiSyncReplica() == isLeaving) {
                 // also after a restart of the server: that turns its ACKs off, because it can lose the relay log
                 restarting.add(server);
-            } else if (at.source() == null || (Replicas.isReceiverStarted(at) && checkpoint.isPresent())) {
+            } else if (at.source() == null || evidence.hasRestarted(server)) {
                 restarting.remove(server);
             }
             boolean isHalfStopped = Replicas.isApplierRunning(at) && !Replicas.isReceiverStarted(at);

@@ -87,6 +87,20 @@ class MaintenanceScenarioTest extends Scenario {
         sim.expect("db2 sends ACKs", 10_000, () -> db2.replicatesFrom(db1) && db2.isAcknowledging());
     }
 
+    /** The new leader's last probe shows the receiver running. */
+    @Test
+    void when_only_the_old_leaders_clock_says_that_maintenance_lasts_then_the_new_one_starts_the_receiver_again() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(db2, 1);
+        sim.run(4_000);
+        sim.leader().clockOffsetMillis = -HOUR;
+        sim.expect("the receiver is stopped", 5_000, () -> !db2.isReplicating());
+
+        sim.log.elect(sim.nodes.get(1));
+
+        sim.expect("db2 sends ACKs", 10_000, () -> db2.replicatesFrom(db1) && db2.isAcknowledging());
+    }
+
     @Test
     void when_the_operator_stops_a_receiver_after_maintenance_then_it_stays_stopped() {
         start(Setup.semiSync(MYSQL, 3));

@@ -240,6 +240,14 @@ final class Safety {
         adopt(server);
     }
 
+    /** The operator replaces a server's data. If its promotion was never published, the operator gives up its writes. */
+    void onRebuild(SimServer server) {
+        if (server == promotedByHand) {
+            promotedByHand = null;
+            adopt(sim.master());
+        }
+    }
+
     /** The operator has turned semi-sync off on a master, or has made one writable without it. */
     void onSemiSyncOffByHand(SimServer server) {
         withoutSemiSync = server;

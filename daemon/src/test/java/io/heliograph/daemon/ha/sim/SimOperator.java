@@ -287,6 +287,7 @@ final class SimOperator {
             }
             if (each.hasMoreThan(master)) {
                 sim.trace("the operator rebuilds " + each);
+                sim.safety.onRebuild(each);
                 each.rebuildFrom(master);
                 hasRepaired = true;
             } else if (each.hasApplierError()) {

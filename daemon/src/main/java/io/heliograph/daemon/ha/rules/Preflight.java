@@ -297,7 +297,12 @@ public final class Preflight {
 
     /** A failover without {@code --force} keeps every transaction that a replica has, or may have. */
     private void checkNothingIsLost(@Nullable HostPort to) {
-        Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
+        boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
+        Replicas.rival(cluster, view, server -> false)
+                .map(rival -> rival.command().isEmpty() && mayReplaceMaster
+                        ? new Blocker(rival.kind(), rival.server(), rival.message(), Replicas.force(cluster))
+                        : rival)
+                .ifPresent(blockers::add);
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {

@@ -681,6 +681,18 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
+    void when_commits_on_the_master_hang_and_another_server_is_writable_then_the_shown_commands_restore_writes() {
+        start(Setup.asynchronous(MYSQL, 3));
+        db1.setDiskFull(true);
+        sim.operator.promoteByHand(last, false);
+        sim.run(8_000);
+
+        assertThat(sim.operator.follow(sim.status())).isTrue();
+
+        sim.expect("one replica serves the applications", 20_000, () -> sim.master() != db1 && liveness.isServed());
+    }
+
+    @Test
     void when_a_hung_master_stops_responding_during_its_failover_then_no_replica_is_published_before_the_timeout() {
         start(Setup.asynchronous(MARIADB, 3).manual());
         db1.setDiskFull(true);

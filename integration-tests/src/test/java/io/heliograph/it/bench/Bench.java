@@ -684,12 +684,15 @@ public final class Bench implements AutoCloseable {
         report.add(
                 what,
                 String.format(
-                        "%.1f %%, %d open files",
-                        100.0 * used.toNanos() / REST.toNanos(),
-                        Path.of("/proc", Long.toString(process.pid()), "fd")
-                                .toFile()
-                                .list()
-                                .length));
+                        "%.1f %%, %d open files, %d threads",
+                        100.0 * used.toNanos() / REST.toNanos(), count(process, "fd"), count(process, "task")));
+    }
+
+    private static int count(ProcessHandle process, String directory) {
+        return Path.of("/proc", Long.toString(process.pid()), directory)
+                .toFile()
+                .list()
+                .length;
     }
 
     private static ProcessHandle processOf(HeliographNode node) {

@@ -451,10 +451,11 @@ public final class StateMachine {
         return done;
     }
 
-    /** With semi-sync, the leader records a restart of the master sooner than it records the identities of all servers. */
+    /** With automatic failover and semi-sync, the leader records a restart of the master sooner than it records the identities of all servers. */
     private static String runOfMaster(RegisteredCluster cluster) {
         HostPort master = cluster.master().address();
         return Optional.ofNullable(cluster.acks().verifiedRuns().get(master))
+                .filter(run -> cluster.policy().semiSync().requiredAcks() > 0)
                 .or(() -> cluster.monitoring().orElseThrow().known().stream()
                         .filter(each -> each.server().equals(master))
                         .map(KnownServer::run)

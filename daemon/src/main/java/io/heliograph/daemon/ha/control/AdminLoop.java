@@ -40,6 +40,7 @@ final class AdminLoop {
 
     private final String alias;
     private final Context context;
+    private final Supplier<Set<HostPort>> secondAddresses;
     private final Consumer<Sample<Map<HostPort, ServerStatus>>> decide;
     /** The call in flight on each server. There is at most one. */
     private final Map<HostPort, Call<?>> busy = new HashMap<>();
@@ -75,12 +76,17 @@ final class AdminLoop {
         }
     }
 
-    /**
+    /** @param secondAddresses are not read: two connections to one server would take its lock from each other
      * @param decide gets the statuses of each round, and must call {@link #act} or {@link #stop}
      */
-    AdminLoop(String alias, Context context, Consumer<Sample<Map<HostPort, ServerStatus>>> decide) {
+    AdminLoop(
+            String alias,
+            Context context,
+            Supplier<Set<HostPort>> secondAddresses,
+            Consumer<Sample<Map<HostPort, ServerStatus>>> decide) {
         this.alias = alias;
         this.context = context;
+        this.secondAddresses = secondAddresses;
         this.decide = decide;
     }
 
@@ -171,8 +177,9 @@ final class AdminLoop {
                 beginRound(); // the reads may predate the new phase
             }
         });
+        Set<HostPort> skipped = secondAddresses.get();
         for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
-            if (busy.containsKey(server)) {
+            if (busy.containsKey(server) || skipped.contains(server)) {
                 continue;
             }
             if (responsive.contains(server) && isNeeded(cluster, server)) {

@@ -29,6 +29,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -108,7 +109,7 @@ final class ClusterController {
         this.context = context;
         this.probes = probes;
         this.hasHook = settings.hasPreFailoverHook();
-        this.loop = new AdminLoop(alias, context, this::decide);
+        this.loop = new AdminLoop(alias, context, () -> aliases().keySet(), this::decide);
         this.peerFence = new PeerFence(alias, context, probes);
     }
 
@@ -162,7 +163,7 @@ final class ClusterController {
         maintainSemiSync(cluster, view);
         if (!loop.isRunning()
                 && (cluster.isReparenting()
-                        || failover(cluster, view).isPresent()
+                        || dueFailover(cluster, view).isPresent()
                         || !repairs(cluster, view).isEmpty())) {
             loop.start(cluster.monitoring().orElseThrow().servers().stream()
                     .filter(server ->
@@ -230,7 +231,8 @@ final class ClusterController {
         }
         Map<HostPort, ProbeResult> view =
                 Replicas.view(cluster, probes.names(cluster, statuses.value()), statuses.value());
-        Optional<Reparent> failover = failover(cluster, view);
+        aliases().forEach(view::putIfAbsent);
+        Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.containsKey(cluster.master().address()));
         } else if (cluster.isReparenting()) {
@@ -249,7 +251,7 @@ final class ClusterController {
             Map<HostPort, ProbeResult> probed = ownView(cluster);
             if (!repairs.isEmpty()) {
                 loop.act(cluster, repairs, (run, result) -> {}, () -> REPAIR_INTERVAL);
-            } else if (failover(cluster, probed).isPresent()
+            } else if (dueFailover(cluster, probed).isPresent()
                     || !repairs(cluster, probed).isEmpty()) {
                 // the periodic probes are behind, or a server has not responded to the admin login
                 loop.sleep(RETRY_INTERVAL);
@@ -260,7 +262,7 @@ final class ClusterController {
     }
 
     /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted master to itself. */
-    private Optional<Reparent> failover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private Optional<Reparent> dueFailover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
@@ -456,6 +458,13 @@ final class ClusterController {
 
     private boolean isFresh(@Nullable Sample<?> sample, Duration limit) {
         return sample != null && !context.moment().isAfter(sample.received().plus(limit));
+    }
+
+    /** The monitored addresses that lead to the same server as another one. */
+    private Map<HostPort, ProbeResult> aliases() {
+        Map<HostPort, ProbeResult> report = new LinkedHashMap<>(probes.report(alias));
+        report.values().removeIf(probe -> !probe.isAlias());
+        return report;
     }
 
     private Map<HostPort, ProbeResult> ownView(RegisteredCluster cluster) {

@@ -138,10 +138,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** The same, or later if other nodes or failover tools have reported a change. */
         private Moment expeditedAt = changedAt;
 
-        /** The last result of each server under its canonical names, valid while {@link #observedAt} is the current {@link #version}. */
+        /** The last result of each server under its canonical names, valid while {@link #cachedVersion} is the current {@link #version}. */
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
-        private long observedAt;
+        private long cachedVersion;
         private @Nullable Hook hook;
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
@@ -373,8 +373,8 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private ProbeResult probeResult(Cluster cluster, Target target, Result result) {
         ServerStatus status = result.outcome().value();
-        if (cluster.observedAt != version) {
-            cluster.observedAt = version;
+        if (cluster.cachedVersion != version) {
+            cluster.cachedVersion = version;
             cluster.observed.clear();
         }
         ProbeResult probe = cluster.observed.computeIfAbsent(

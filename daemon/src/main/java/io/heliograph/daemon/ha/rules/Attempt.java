@@ -121,8 +121,8 @@ public final class Attempt {
                 + " although it is read-only; revoke READ_ONLY ADMIN and SUPER from this user";
     }
 
-    /** For how long a server has applied no transaction, including this sample of its GTID set. */
-    Duration stalledFor(HostPort server, Sample<GtidSet> executed) {
+    /** Records a server's GTID set, and returns for how long it has not changed. */
+    Duration recordProgress(HostPort server, Sample<GtidSet> executed) {
         Sample<GtidSet> first =
                 applied.merge(server, executed, (old, next) -> old.value().equals(next.value()) ? old : next);
         return executed.sent().since(first.received());

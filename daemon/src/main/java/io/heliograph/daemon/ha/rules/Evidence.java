@@ -163,7 +163,7 @@ public final class Evidence {
     }
 
     /** Whether the leader's restart of this replica's receiver is over. */
-    boolean hasRestarted(HostPort server) {
+    boolean isReceiverRestartOver(HostPort server) {
         Replica replica = replicas.get(server);
         return replica != null && replica.restarted.heldFor(RESTART_QUIET_PERIOD);
     }

@@ -347,14 +347,14 @@ final class Failover {
     /** Whether a server has received enough, and is not kept from applying it. */
     private boolean canBePromotedSoon(HostPort server) {
         Duration stalled = round.attempt()
-                .stalledFor(
+                .recordProgress(
                         server, round.sample().with(round.at(server).server().executed()));
-        boolean isApplied = Replicas.isDrained(round.at(server))
+        boolean isDrainedOrProgressing = Replicas.isDrained(round.at(server))
                 || (stalled.compareTo(BLOCKED_APPLIER_DELAY) < 0 && !round.hasTakenLongerThan(Attempt.TIMEOUT));
         boolean isReceived = mayLoseData()
                 ? isWithinLossLimit(server)
                 : reachableReplicas().allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
-        return isApplied && isReceived;
+        return isDrainedOrProgressing && isReceived;
     }
 
     private void excludeIfPossible(Set<HostPort> excluded, Predicate<HostPort> isUndesirable) {
@@ -384,8 +384,6 @@ final class Failover {
                     if (server.equals(master)) {
                         return !isMasterAbandoned();
                     }
-                    // a replica that the previous reparent has not repointed can have acknowledged nothing, but is a
-                    // candidate if it has enough
                     return isForced()
                             || server.equals(top)
                             || top.equals(source)
@@ -452,7 +450,7 @@ final class Failover {
         // only with automatic failover do the nodes check that the master's commits keep waiting for ACKs
         boolean isProven = !mayLoseData()
                 && reparent.semiSync().requiredAcks() > 0
-                && (isAutomatic() || cluster.policy().isAutomatic());
+                && (isAutomatic() || (cluster.policy().isAutomatic() && areSemiSyncReplicasVerified()));
         if (!isProven && !round.isReachable(master)) {
             parts.add(round.loss()
                     .millis(promoted)
@@ -460,6 +458,12 @@ final class Failover {
                     .orElse("an unknown period of writes before the failure may be lost"));
         }
         return String.join("; ", parts);
+    }
+
+    private boolean areSemiSyncReplicasVerified() {
+        return semiSyncReplicas().stream()
+                .allMatch(
+                        server -> round.isReachable(server) && Replicas.isVerified(cluster, server, round.at(server)));
     }
 
     private Stream<HostPort> reachableReplicas() {

@@ -57,7 +57,10 @@ public final class Reconcile {
             } else if (isSemiSync && isLeaving && Replicas.isApplierRunning(at) && !isStarted) {
                 repairs.add(new Action.Run(
                         server, sendsAcks ? new Operation.StopReceiver() : new Operation.StartReplication(false)));
-            } else if (isSemiSync && cluster.acks().restarting().contains(server)) {
+            } else if (isSemiSync
+                    && (cluster.policy().isAutomatic()
+                            ? cluster.acks().restarting().contains(server)
+                            : isStarted)) {
                 if (isLeaving && sendsAcks && Replicas.isApplierRunning(at)) {
                     repairs.add(new Action.Run(server, new Operation.StopReceiver()));
                 } else if (!isLeaving && (isStarted ? !sendsAcks : Replicas.isApplierRunning(at))) {
@@ -90,13 +93,17 @@ public final class Reconcile {
                 verified.put(server, status.run());
             }
             boolean isLeaving = isLeaving(cluster, view, server, millis);
-            if (Replicas.isReceiverStarted(at) && status.isSemiSyncReplica() == isLeaving) {
-                // also after a restart of the server: that turns its ACKs off, because it can lose the relay log
+            boolean isStarted = Replicas.isReceiverStarted(at);
+            // a restart of the server turns its ACKs off, because it can lose acknowledged transactions with the relay
+            // log
+            boolean hasWrongAckSetting = isStarted && status.isSemiSyncReplica() == isLeaving;
+            boolean isStoppedByOperator = !isStarted && !Replicas.isApplierRunning(at);
+            if (hasWrongAckSetting) {
                 restarting.add(server);
-            } else if (at.source() == null || evidence.hasRestarted(server)) {
+            } else if (isStoppedByOperator || evidence.isReceiverRestartOver(server)) {
                 restarting.remove(server);
             }
-            boolean isHalfStopped = Replicas.isApplierRunning(at) && !Replicas.isReceiverStarted(at);
+            boolean isHalfStopped = Replicas.isApplierRunning(at) && !isStarted;
             if (status.isSemiSyncReplica() || !isLeaving) {
                 excluded.remove(server);
             } else if (!isHalfStopped

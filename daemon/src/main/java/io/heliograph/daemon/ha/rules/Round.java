@@ -38,14 +38,13 @@ public record Round(
         return actions.stream().distinct().toList();
     }
 
-    /**
-     * In every phase, even while no master is writable and an operator may be promoting a server by hand: the process that was replaced has
-     * never been read-only, so that no operator has promoted it.
+    /** Fences each replaced process that no leader has seen read-only. It is still writable from its time as the master, so that this is safe
+     * in every phase, even while an operator may be promoting a server by hand.
      */
     private List<Action> fenceReplacedMasters() {
         List<Action> fences = new ArrayList<>();
         view().forEach((server, at) -> {
-            String run = reparent().unfenced().get(server);
+            String run = at.isAlias() ? null : reparent().unfenced().get(server);
             if (run != null && !at.writable()) {
                 attempt.fenced.add(server);
             } else if (at.server().run().equals(run) && !attempt.fenced.contains(server)) {

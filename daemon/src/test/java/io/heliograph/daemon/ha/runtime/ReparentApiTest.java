@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.util.Arrays;
@@ -84,6 +85,25 @@ class ReparentApiTest {
         assertThat(plan.path("to").asText()).isEqualTo(three.address().toString());
         assertThat(blockers(plan, "name")).isEmpty();
         assertMasterUnchanged();
+    }
+
+    /** Connections to both addresses would take the server's lock from each other. */
+    @Test
+    void when_a_replica_is_monitored_under_two_addresses_then_a_switchover_completes() {
+        HostPort second = new HostPort("localhost", three.address().port());
+        node.monitor(
+                "orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address(), three.address(), second));
+
+        post("orders/switchover", "{'candidate':'" + two.address() + "'}", 200);
+
+        await().atMost(Patience.seconds(10)).until(() -> !node.state
+                .machine()
+                .state()
+                .clusters()
+                .get("orders")
+                .orElseThrow()
+                .isReparenting());
+        assertThat(three.source).isEqualTo(two.address().port());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -333,6 +334,50 @@ class FailoverScenarioTest extends Scenario {
 
         assertThat(ready().warnings()).singleElement().asString().startsWith("db3:3306 needs 60 s");
         assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
+    }
+
+    @Test
+    void when_a_replica_restarts_while_automatic_failover_is_suspended_then_it_sends_acks_again() {
+        start(Setup.semiSync(MYSQL, 3));
+        db1.kill();
+        expectMaster(db2);
+        db1.restart(true);
+        expectCompletion();
+        sim.log.commit(null, new Command.SuspendFailover(Simulation.ALIAS));
+
+        last.restart(true);
+
+        sim.expect("db3 sends ACKs", 5_000, last::isAcknowledging);
+    }
+
+    @Test
+    void when_a_restarted_replica_may_have_lost_a_write_then_a_manual_failover_reports_a_possible_loss() {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.kill();
+        last.restart(false);
+        sim.run(3_000);
+
+        heliograph("failover orders");
+
+        expectFailover();
+        assertThat(steps(Step.Type.DATA_LOSS)).endsWith("before the failure may be lost");
+    }
+
+    @Test
+    void when_a_master_has_restarted_since_automatic_failover_was_disabled_then_it_is_still_fenced_later() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.configure(settings -> settings.withPolicy(FailoverPolicy.manual(List.of())));
+        db1.restart(true);
+        sim.operator.run("mysql -h db1 -P 3306 -e 'set global read_only = 0'");
+        sim.run(4_000);
+        db1.freeze();
+        sim.run(6_000);
+        heliograph("failover orders");
+        expectMaster(db2);
+        db2.kill();
+
+        db1.thaw();
+        sim.expect("db1 is fenced", 5_000, () -> !db1.isWritable());
     }
 
     @Test

@@ -102,6 +102,19 @@ class MaintenanceScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_operator_stops_replication_just_after_a_restart_then_starting_the_applier_starts_no_receiver() {
+        start(Setup.semiSync(MYSQL, 3));
+        db2.restart(true);
+        sim.expect("db2 sends ACKs", 5_000, db2::isAcknowledging);
+        db2.stopReplication();
+        sim.run(3_000);
+
+        db2.startApplier();
+
+        sim.expectAlways("db2 is stopped", 5_000, () -> !db2.isReplicating());
+    }
+
+    @Test
     void when_the_operator_stops_a_receiver_after_maintenance_then_it_stays_stopped() {
         start(Setup.semiSync(MYSQL, 3));
         sim.operator.pause(db2, 5_000);

@@ -24,6 +24,7 @@ import java.util.function.BooleanSupplier;
  *       transactions as X will do.
  *   <li>L1 adds the receive lag of a slow semi-sync replica, which delays every commit of the new master (seed 151).
  *   <li>L1 is not checked while a statement whose response was lost is still timing out: the leader cannot use that server meanwhile.
+ *       Nor is it checked in the ten seconds that readiness needs to notice a blocked applier.
  *   <li>L1 accepts a blocker if readiness has warned that a semi-sync replica which cannot be promoted may get the last transaction.
  *   <li>L2 needs a command only while some server that may be promoted is healthy; otherwise the operator repairs the servers first. A
  *       command may lead to another one.

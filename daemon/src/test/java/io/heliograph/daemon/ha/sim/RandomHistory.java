@@ -117,7 +117,9 @@ final class RandomHistory {
     /** Whether the master has stayed the same for long enough that readiness reflects the lasting faults. */
     private boolean awaitSteadyState() {
         SimServer master = sim.master();
-        long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + 6_000;
+        // readiness notices a blocked applier by its lag of ten seconds
+        boolean isBlocked = sim.servers.all().stream().anyMatch(SimServer::isApplierBlocked);
+        long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + (isBlocked ? 14_000 : 6_000);
         return !sim.runUntil(() -> sim.master() != master || !liveness.isServed(), millis);
     }
 

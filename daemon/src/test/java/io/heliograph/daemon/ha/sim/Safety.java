@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there, or while automatic
  *       failover was suspended.
  *   <li>Heliograph cannot know of a promotion by hand that is less than {@link #NOTICE_MILLIS} old, or on a server that it cannot reach.
+ *   <li>If the operator promotes two servers, the earlier one may be published, provided that it has every acknowledged write.
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
  *       The server then counts as a replaced master.
  *   <li>During a pause, the leader still turns the ACKs of semi-sync replicas on and off: otherwise restarting the replicas would block
@@ -83,6 +84,7 @@ final class Safety {
     private @Nullable SimServer current;
 
     private @Nullable SimServer promotedByHand;
+    private @Nullable SimServer promotedByHandBefore;
     private long promotedByHandAt;
     private @Nullable SimServer withoutSemiSync;
     private long term;
@@ -232,6 +234,7 @@ final class Safety {
     /** The operator has made a server writable. */
     void onWritableByHand(SimServer server) {
         if (server != sim.master()) {
+            promotedByHandBefore = promotedByHand;
             promotedByHand = server;
             promotedByHandAt = sim.now();
             observableSince[server.index()] = sim.now();
@@ -285,6 +288,10 @@ final class Safety {
                             || !(before.isInMaintenance(master, time) || before.isInMaintenance(next, time)),
                     "S4: " + next + " replaces " + master + ", although one of them is in maintenance");
         } else if (command instanceof Command.SetDetectedMaster) {
+            if (sim.master() != current() && isRivalOfTheOperator(sim.master())) {
+                promotedByHand = null;
+                adopt(sim.master());
+            }
             sim.check(
                     sim.master() == current() || sim.now() - promotedByHandAt < NOTICE_MILLIS,
                     "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
@@ -298,6 +305,13 @@ final class Safety {
         if (sim.master() == promotedByHand) {
             promotedByHand = null;
         }
+    }
+
+    /** Whether the operator has promoted this server as well as a later one, and it has lost nothing. */
+    private boolean isRivalOfTheOperator(SimServer server) {
+        return server == promotedByHandBefore
+                && server.isWritable()
+                && acks.stream().allMatch(ack -> server.has(ack.transaction()));
     }
 
     void onEffect(SimNode node, Effect effect) {

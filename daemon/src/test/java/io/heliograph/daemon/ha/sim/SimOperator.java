@@ -110,6 +110,7 @@ final class SimOperator {
     /** The API refuses unless semi-sync works on the master, and on all replicas that are to send ACKs. */
     private boolean enableAutomaticFailover() {
         SimServer master = sim.master();
+        master.setRequiredAcks(sim.setup.requiredAcks);
         boolean isSound = master.waitsForAcks()
                 && master.semiSyncReplicas(0)
                         == automatic().semiSync().servers().size() - 1;

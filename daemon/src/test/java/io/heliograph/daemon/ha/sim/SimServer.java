@@ -743,6 +743,10 @@ public final class SimServer {
         isApplierBlocked = isBlocked;
     }
 
+    boolean isApplierBlocked() {
+        return isApplierBlocked;
+    }
+
     /** The applier stops with an error at the next transaction. */
     public void setApplierBroken(boolean isBroken) {
         isApplierBroken = isBroken;

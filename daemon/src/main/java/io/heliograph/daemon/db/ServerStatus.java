@@ -198,6 +198,11 @@ public record ServerStatus(
         return history.isEmpty() ? originated() : history.of(id);
     }
 
+    /** The transactions with this MariaDB server's {@code server_id} that the other server has, and this one lacks. Empty for MySQL. */
+    public GtidSet ownMissingFrom(ServerStatus other) {
+        return other.history.of(id).subtract(executed());
+    }
+
     /** Replication lag behind the first source; -1 if unknown. */
     public int lagSeconds() {
         return sources.isEmpty() ? -1 : sources.get(0).lagSeconds();

@@ -277,6 +277,44 @@ class FailoverDecisionsIT extends ReparentFixture {
         assertThat(dataLoss()).contains("before the failure may be lost");
     }
 
+    /** With init_rpl_role, crash recovery can truncate an acknowledged transaction. The new master has it under the old one's server_id. */
+    @Test
+    void when_the_old_master_lacks_one_of_its_own_transactions_then_it_fetches_it_when_it_rejoins() throws Exception {
+        replicateSemiSynchronously();
+        enableAutoFailover(Map.of());
+        databases.server(1).stop();
+        awaitMaster(2);
+        databases.run(2, "set session server_id = 1", "insert into notes values (100)");
+        databases.run(2, "insert into notes values (200)");
+
+        databases.server(1).startWithoutWaiting();
+
+        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(1, "select max(i) from notes")
+                .equals("200"));
+        assertThat(query(1, "select group_concat(i order by i) from notes")).isEqualTo("100,200");
+    }
+
+    @Test
+    void when_a_former_master_has_skipped_one_of_its_own_transactions_then_it_is_not_promoted() throws Exception {
+        write(1);
+        databases.run(1, "set global slave_net_timeout = 4");
+        switchover(Map.of("candidate", address(3))).orThrow();
+        awaitReparentDone(group.awaitLeader());
+        enableAutoFailover(Map.of("maxDataLoss", "5s"));
+        group.awaitLeader()
+                .patch("/v1/clusters/orders", Map.of("prefer", List.of(address(1))))
+                .orThrow();
+        awaitReady(1);
+
+        databases.run(3, "set session server_id = 1", "insert into notes values (100)");
+        write(3);
+
+        awaitReady(2);
+        awaitCondition("errant-transactions", Duration.ZERO);
+        databases.server(3).stop();
+        awaitMaster(2);
+    }
+
     // ---- abort
 
     @Test

@@ -836,6 +836,9 @@ public final class MySqlAdmin implements AutoCloseable {
         if (!source.executed().contains(needed) && !executedOn(master).contains(needed)) {
             throw new ServerError("", "it has transactions that " + master + " lacks");
         }
+        if (now.isMariaDb() && !last.ownMissingFrom(source).isEmpty()) {
+            acceptOwnTransactions(repoint, last.ownMissingFrom(source));
+        }
         if (now.isSemiSyncMaster()) {
             killCommittingClients(session());
             // otherwise the applier would wait for ACKs from replicas that this server no longer has
@@ -861,6 +864,20 @@ public final class MySqlAdmin implements AutoCloseable {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
             killClients(session(), STATEMENT_TIMEOUT);
         }
+    }
+
+    /**
+     * Crash recovery with {@code init_rpl_role} can truncate acknowledged transactions. A MariaDB replica silently skips those with its own
+     * {@code server_id}, unless it is a semi-sync replica with {@code gtid_strict_mode} (MDEV-27760; measured on 10.11).
+     */
+    private void acceptOwnTransactions(Operation.Repoint repoint, GtidSet missing) throws ServerError, IOException {
+        if (!repoint.sendsAcks()) {
+            throw new ServerError(
+                    "",
+                    "it has lost " + missing.size()
+                            + " of its own transactions, which only a semi-sync replica fetches again; rebuild it");
+        }
+        set("gtid_strict_mode", "1");
     }
 
     /** Uses a connection of its own: the source's admin connection may be waiting for this server's semi-sync ACK. */

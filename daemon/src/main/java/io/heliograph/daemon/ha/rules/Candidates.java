@@ -220,6 +220,14 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
                             + "; if they do not matter, commit empty transactions with these GTIDs on the master",
                     Condition.ERRANT_TRANSACTIONS);
         }
+        GtidSet skipped = Replicas.skipped(probe, view);
+        if (!skipped.isEmpty()) {
+            return fault(
+                    server,
+                    Kind.ERRANT_TRANSACTIONS,
+                    "has skipped " + skipped.size() + " of its own transactions, which a crash had removed: " + skipped,
+                    Condition.ERRANT_TRANSACTIONS);
+        }
         if (masterProbe.writable() && status.lagSeconds() > MAX_LAG_SECONDS) {
             return fault(
                     server,

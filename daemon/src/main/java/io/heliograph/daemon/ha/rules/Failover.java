@@ -310,7 +310,9 @@ final class Failover {
     /** A forced failover accepts the errant transactions of the candidate that the operator names. */
     private boolean isPromotable(HostPort server) {
         ProbeResult at = round.at(server);
-        return at.server().isPromotable() && (at.errant().isEmpty() || (isForced() && server.equals(reparent.to())));
+        boolean isConsistent =
+                at.errant().isEmpty() && Replicas.skipped(at, round.view()).isEmpty();
+        return at.server().isPromotable() && (isConsistent || (isForced() && server.equals(reparent.to())));
     }
 
     private Optional<HostPort> donor() {

@@ -104,6 +104,22 @@ public final class Replicas {
         return server.server().retrieved().contains(other.server().retrieved().subtract(other.errant()));
     }
 
+    /**
+     * The transactions that a former MariaDB master has lost in a crash, and then skipped as a replica because they have its own {@code
+     * server_id}. Its position does not show the gap.
+     */
+    static GtidSet skipped(ProbeResult replica, Map<HostPort, ProbeResult> view) {
+        ServerStatus status = replica.server();
+        boolean hasReplicatedSince = !status.sources().isEmpty()
+                && status.originated().isEmpty()
+                && !status.everOriginated().isEmpty();
+        return !hasReplicatedSince
+                ? GtidSet.NONE
+                : view.values().stream()
+                        .map(other -> status.ownMissingFrom(other.server()))
+                        .reduce(GtidSet.NONE, GtidSet::union);
+    }
+
     /** Whether a server acts as a master. A failover never stops an applier, so an operator or another tool has done that. */
     static boolean isPromoted(ProbeResult server) {
         return server.isReachable() && server.writable() && !isApplierRunning(server);

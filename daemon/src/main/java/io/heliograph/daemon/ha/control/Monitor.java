@@ -400,6 +400,14 @@ final class Monitor {
             return new Verdict(returned.get(), Condition.NONE);
         }
         Verdict verdict = PromotionDetector.decide(master, known, progress.reported, view);
+        HostPort proposal = verdict.masterOrNull();
+        if (proposal != null && isAboutToBeFenced(cluster, proposal, view)) {
+            return new Verdict(
+                    null,
+                    Condition.STALE_WRITABLE_SERVER,
+                    proposal + " is a replaced master, and still accepts writes",
+                    proposal);
+        }
         if (context.state().isBlank(cluster)
                 && verdict.newMaster().isEmpty()
                 && isMasterBack(progress, verdict.condition(), before, view)) {
@@ -431,6 +439,13 @@ final class Monitor {
                 // the probe of a replica in a stable cluster can be late
                 .orElse(isProbed ? null : lastFault);
         return Objects.requireNonNullElse(progress.replicaFault, HEALTHY);
+    }
+
+    private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent != null
+                && cluster.isReparenting()
+                && view.get(server).server().run().equals(reparent.unfenced().get(server));
     }
 
     /** Monitored servers that the last reparent could not repoint, because they have errant transactions. */

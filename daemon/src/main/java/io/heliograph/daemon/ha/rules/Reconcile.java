@@ -133,11 +133,13 @@ public final class Reconcile {
                 >= Math.max(1, cluster.semiSync().requiredAcks());
     }
 
-    /** The other replicas that send ACKs, and are not in maintenance. A lost connection does not count: the master may be dead. */
+    /** The other replicas that send ACKs. One in maintenance counts only for a server that has left the set before it. A lost connection does
+     * not matter: the master may be dead. */
     private static Stream<ProbeResult> remaining(
             RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+        boolean hasLeft = cluster.acks().excluded().contains(server);
         return cluster.semiSync().servers().stream()
-                .filter(other -> !other.equals(server) && !cluster.isInMaintenance(other, millis))
+                .filter(other -> !other.equals(server) && (hasLeft || !cluster.isInMaintenance(other, millis)))
                 .flatMap(other -> Stream.ofNullable(view.get(other)))
                 .filter(at -> cluster.master().address().equals(at.source())
                         && Replicas.isReceiverStarted(at)

@@ -68,6 +68,9 @@ class MaintenanceScenarioTest extends Scenario {
         sim.operator.pause(sim.db(3), HOUR);
 
         sim.expectAlways("applications can write", 3_000, liveness::isServed);
+        assertThat(isExcluded(db2))
+                .as("the operator was told that it may be stopped")
+                .isTrue();
         assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
                 .anyMatch(blocker -> blocker.message().startsWith("stopping db3:3306 will block writes"));
     }

@@ -274,8 +274,17 @@ final class ClusterController {
         }
         Assessment assessment = assess(cluster, view);
         if (probe != null && isReachable) {
+            // the samples of a master are those in which it was writable
+            List<Step> outage = DataLoss.of(assessment.evidence()).positions().stream()
+                    .limit(1)
+                    .map(last -> new Step(
+                            context.now().millis() - last.ageMillis(),
+                            Step.Type.WRITES_STOPPED,
+                            master + " was last seen writable"))
+                    .toList();
             return assessment.mayReopenMaster()
-                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only"))
+                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only")
+                            .with(outage))
                     : Optional.empty();
         }
         if (!(assessment.readiness() instanceof Readiness.Ready)) {

@@ -91,6 +91,8 @@ class ReportedDefectsTest extends Scenario {
         runShownCommand();
         expectMaster(db1);
         assertThat(db1.waitsForAcks()).isTrue();
+        expectCompletion();
+        assertThat(Step.outageMillis(sim.reparent().timeline()).orElseThrow()).isBetween(15_000L, 17_000L);
     }
 
     // ---- a delayed or errant replica is one transaction ahead

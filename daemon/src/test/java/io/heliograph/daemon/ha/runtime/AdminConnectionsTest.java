@@ -312,6 +312,18 @@ class AdminConnectionsTest {
     }
 
     @Test
+    void when_a_server_would_skip_its_own_lost_transactions_then_it_is_not_repointed() throws IOException {
+        start(true);
+        replica.follow(null);
+        master.executed.put(2, 1L);
+        read(master);
+        read(replica);
+
+        assertThat(execute(replica, repoint(master)).message()).startsWith("it has lost 1 of its own transactions");
+        assertThat(replica.source).isZero();
+    }
+
+    @Test
     void when_the_source_is_unreachable_then_the_repointed_server_does_not_count_as_unreachable() throws IOException {
         start(true);
         replica.writePrivileged();

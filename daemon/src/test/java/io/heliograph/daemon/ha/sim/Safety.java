@@ -243,7 +243,7 @@ final class Safety {
         adopt(server);
     }
 
-    /** The operator replaces a server's data. If its promotion was never published, the operator gives up its writes. */
+    /** The operator replaces a server's data. If its promotion was never published, the operator discards its writes. */
     void onRebuild(SimServer server) {
         if (server == promotedByHand) {
             promotedByHand = null;

@@ -98,12 +98,13 @@ abstract class OperationContract {
     // ---- the lock
 
     @Test
-    void when_another_leader_has_taken_the_lock_then_operations_fail_until_the_next_read() {
+    void when_another_leader_has_taken_the_lock_then_operations_and_one_read_fail() {
         servers.read(2);
         servers.takeLock(2);
 
         assertThat(servers.execute(2, PROMOTE).state()).isIn(State.UNREACHABLE, State.NOT_SENT);
 
+        assertThat(servers.readReportsLostLock(2)).isTrue();
         assertThat(servers.read(2).isWritable()).isFalse();
         assertThat(servers.read(2).isReplicating()).isTrue();
         assertThat(servers.execute(2, PROMOTE)).isEqualTo(Outcome.ok(true));

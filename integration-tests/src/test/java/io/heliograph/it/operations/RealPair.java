@@ -218,6 +218,11 @@ final class RealPair implements ServerPair {
     }
 
     @Override
+    public boolean readReportsLostLock(int server) {
+        return leader.readLocked(ALIAS, address(server)).result().isEmpty();
+    }
+
+    @Override
     public <T> Outcome<T> execute(int server, Operation<T> operation) {
         return leader.execute(ALIAS, address(server), operation, () -> true);
     }

@@ -23,6 +23,9 @@ interface ServerPair extends AutoCloseable {
     /** Reads the status with the server's lock. */
     ServerStatus read(int server);
 
+    /** Reads a server whose lock another leader has taken. Returns whether the read has failed. */
+    boolean readReportsLostLock(int server);
+
     /** Runs an operation on the connection of the last {@link #read}. */
     <T> Outcome<T> execute(int server, Operation<T> operation);
 

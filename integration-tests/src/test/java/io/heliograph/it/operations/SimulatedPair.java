@@ -79,6 +79,11 @@ final class SimulatedPair implements ServerPair {
     }
 
     @Override
+    public boolean readReportsLostLock(int server) {
+        return !server(server).isLockedBy(sessions[server]);
+    }
+
+    @Override
     public <T> Outcome<T> execute(int server, Operation<T> operation) {
         SimExecution<T> execution = new SimExecution<>(server(server), sessions[server], operation);
         Optional<Outcome<T>> outcome = execution.step();

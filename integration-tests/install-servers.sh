@@ -36,6 +36,8 @@ have_mariadb() { { [ -x "${MARIADBD:-}" ] || has mariadbd; } && { [ -x "${MARIAD
 
 have_mysql() { [ -x "${MYSQLD:-}" ] || [ -x "$servers/bin/mysqld-9" ]; }
 
+have_mysql_release() { [ -x "$servers/bin/mysqld-$1" ] || has "mysqld-$1"; }
+
 have_postgresql() {
   local bin
   [ "$(id -u)" -ne 0 ] || { has setpriv && getent passwd postgres >/dev/null; } || return 1
@@ -239,6 +241,19 @@ END
   }
 }
 
+# Debian has no older MySQL, but conda-forge has. $1: the release series.
+fetch_mysql_release() {
+  say "downloading mysql $1"
+  mkdir -p "$servers/bin"
+  rm -rf "$servers/mysql-$1"
+  if micromamba create -q -y -p "$servers/mysql-$1" -c conda-forge "mysql-server=$1" >>"$log" 2>&1; then
+    printf '#!/bin/sh\nexec "$(dirname "$0")/../mysql-%s/bin/mysqld" --no-defaults "$@"\n' "$1" >"$servers/bin/mysqld-$1"
+    chmod +x "$servers/bin/mysqld-$1"
+  else
+    say "cannot download mysql $1: see $log"
+  fi
+}
+
 # --- main ---------------------------------------------------------------------------------------------------------
 
 packages=()
@@ -269,6 +284,15 @@ if is_debian; then
   fi
 fi
 
+tools=0
+for release in 8.0 8.4; do
+  if ! have_mysql_release "$release" && has micromamba; then fetch_mysql_release "$release"; fi
+  if ! have_mysql_release "$release"; then
+    say "mysql $release: missing, and is installed with micromamba; its tests print \"skipped: needs mysql $release\""
+    tools=$((tools + 1))
+  fi
+done
+
 missing=0
 for server in consul zookeeper mariadb postgresql chromium; do
   if "have_$server"; then
@@ -287,7 +311,6 @@ for tool in ip nft; do
   has "$tool" || say "$tool: missing; tests with network faults print \"skipped: needs $tool\""
 done
 
-tools=0
 for tool in mysql curl jq promtool; do
   if ! "have_$tool"; then
     say "$tool: missing; its tests print \"skipped: needs $tool\""
@@ -295,7 +318,7 @@ for tool in mysql curl jq promtool; do
   fi
 done
 if [ "$tools" -gt 0 ] && [ "${CI:-}" = true ]; then
-  say "CI=true, but $tools of mysql, curl, jq and promtool are missing: CI must run every test"
+  say "CI=true, but $tools of the MySQL releases, curl, jq and promtool are missing: CI must run every test"
   exit 1
 fi
 

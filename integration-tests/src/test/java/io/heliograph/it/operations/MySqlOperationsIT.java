@@ -1,5 +1,6 @@
 package io.heliograph.it.operations;
 
+import io.heliograph.it.servers.MySqlServer;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
@@ -8,6 +9,6 @@ class MySqlOperationsIT extends OperationContract {
 
     @Override
     ServerPair start() throws SQLException {
-        return RealPair.mySql();
+        return RealPair.mySql(MySqlServer.Release.V9);
     }
 }

@@ -15,6 +15,7 @@ import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;
@@ -25,9 +26,11 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Two MariaDB or two MySQL servers, changed through {@link AdminConnections} by a user with the documented privileges. */
 final class RealPair implements ServerPair {
@@ -40,6 +43,9 @@ final class RealPair implements ServerPair {
     /** A server, and its account with all privileges. */
     private record Server(String address, String jdbcUrl, String user, String password) {}
 
+    /** Null for MariaDB. */
+    private final @Nullable Release release;
+
     private final boolean isMariaDb;
     private final List<Server> servers;
     private final Runnable stop;
@@ -48,8 +54,9 @@ final class RealPair implements ServerPair {
     private final AdminConnections otherLeader;
     private final List<CompletableFuture<Boolean>> clients = new ArrayList<>();
 
-    private RealPair(boolean isMariaDb, List<Server> servers, Runnable stop) {
-        this.isMariaDb = isMariaDb;
+    private RealPair(@Nullable Release release, List<Server> servers, Runnable stop) {
+        this.release = release;
+        this.isMariaDb = release == null;
         this.servers = servers;
         this.stop = stop;
         ReplicationLogin replication =
@@ -74,24 +81,27 @@ final class RealPair implements ServerPair {
             MariaDbServer each = started.server(number);
             servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
         }
-        return new RealPair(true, servers, started::close);
+        return new RealPair(null, servers, started::close);
     }
 
-    static RealPair mySql() throws SQLException {
-        String plugins = "--plugin-load-add=semisync_source.so;semisync_replica.so";
+    static RealPair mySql(Release release) throws SQLException {
+        String plugins = release.semiSyncPlugins();
         List<MySqlServer> started = Concurrently.start(List.<Supplier<MySqlServer>>of(
-                () -> MySqlServer.start("--server-id=1", plugins), () -> MySqlServer.start("--server-id=2", plugins)));
+                () -> MySqlServer.start(release, "--server-id=1", plugins),
+                () -> MySqlServer.start(release, "--server-id=2", plugins)));
         List<Server> servers = new ArrayList<>();
         for (MySqlServer each : started) {
             each.run(
                     "set sql_log_bin = 0",
                     createUser(MariaDbReplicas.ADMIN),
                     "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process,"
-                            + " reload, event, set_any_definer, system_user on *.* to " + MariaDbReplicas.ADMIN
+                            + " reload, event, system_user, "
+                            + (release == Release.V8_0 ? "set_user_id" : "set_any_definer") + " on *.* to "
+                            + MariaDbReplicas.ADMIN
                             + "@'%'");
             servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
         }
-        return new RealPair(false, servers, () -> started.forEach(MySqlServer::close));
+        return new RealPair(release, servers, () -> started.forEach(MySqlServer::close));
     }
 
     private static String createUser(String name) {
@@ -100,6 +110,11 @@ final class RealPair implements ServerPair {
 
     private Server server(int number) {
         return servers.get(number - 1);
+    }
+
+    private String disableSemiSync(boolean isMaster) {
+        // MariaDB's variables have the names of MySQL's older plugins
+        return "set global " + Objects.requireNonNullElse(release, Release.V8_0).semiSync(isMaster) + "enabled = 0";
     }
 
     private String either(String mariaDb, String mySql) {
@@ -157,7 +172,7 @@ final class RealPair implements ServerPair {
         otherLeader.release(ALIAS);
         String replica = either("slave", "replica");
         for (int server = 1; server <= 2; server++) {
-            run(server, "set global rpl_semi_sync_" + either("master", "source") + "_enabled = 0");
+            run(server, disableSemiSync(true));
             if (isMariaDb) {
                 run(server, INSERT, "set global binlog_commit_wait_count = 0");
             }
@@ -168,7 +183,7 @@ final class RealPair implements ServerPair {
                     server,
                     "stop " + replica,
                     "reset " + replica + " all",
-                    "set global rpl_semi_sync_" + replica + "_enabled = 0",
+                    disableSemiSync(false),
                     "set global read_only = 0",
                     "set sql_log_bin = 0",
                     "drop event if exists purge_rows",
@@ -177,7 +192,7 @@ final class RealPair implements ServerPair {
         for (int server = 1; server <= 2; server++) {
             run(
                     server,
-                    either("reset master", "reset binary logs and gtids"),
+                    release == null ? "reset master" : release.resetBinaryLogs(),
                     either("set global gtid_slave_pos = ''", "do 0"));
         }
         run(

@@ -4,13 +4,49 @@ import io.heliograph.testing.FreePorts;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A MySQL 9 server with TLS, a database and an account for tests. */
+/** A MySQL server with TLS, a database and an account for tests. */
 public final class MySqlServer extends RealServer {
+
+    /** The release series that users run. */
+    public enum Release {
+        V8_0("8.0"),
+        V8_4("8.4"),
+        V9("9");
+
+        private final String series;
+
+        Release(String series) {
+            this.series = series;
+        }
+
+        String series() {
+            return series;
+        }
+
+        /** 8.0 gets the older plugins, which say master and slave, so that the tests cover both generations. */
+        public String semiSyncPlugins() {
+            return "--plugin-load-add="
+                    + (this == V8_0
+                            ? "semisync_master.so;semisync_slave.so"
+                            : "semisync_source.so;semisync_replica.so");
+        }
+
+        /** The prefix of the variables of one of these plugins. */
+        public String semiSync(boolean isMaster) {
+            return "rpl_semi_sync_"
+                    + (this == V8_0 ? (isMaster ? "master_" : "slave_") : isMaster ? "source_" : "replica_");
+        }
+
+        public String resetBinaryLogs() {
+            return this == V8_0 ? "reset master" : "reset binary logs and gtids";
+        }
+    }
 
     private final int port;
 
@@ -33,13 +69,19 @@ public final class MySqlServer extends RealServer {
         return start(all.toArray(String[]::new));
     }
 
+    /** As {@link #start(Release, String...)}, for MySQL 9. */
+    public static MySqlServer start(String... options) {
+        return start(Release.V9, options);
+    }
+
     /**
      * Starts a server and waits until its database accepts writes. Skips the test if MySQL is not installed.
      *
      * @param options more options of {@code mysqld}
      */
-    public static MySqlServer start(String... options) {
-        Path binary = ServerBinaries.mysqld().orElseThrow(() -> ServerBinaries.missing("mysql"));
+    public static MySqlServer start(Release release, String... options) {
+        Path binary =
+                ServerBinaries.mysqld(release).orElseThrow(() -> ServerBinaries.missing("mysql " + release.series()));
         TestDirectory directory = TestDirectory.create("mysql");
         int port = FreePorts.next();
         Path data = directory.path().resolve("data");
@@ -51,7 +93,7 @@ public final class MySqlServer extends RealServer {
         command.add("--innodb-buffer-pool-size=16M");
         List<String> install = new ArrayList<>(command);
         install.add("--initialize-insecure");
-        Databases.install("mysql", install, data);
+        Databases.install("mysql-" + release.series(), install, data);
         command.addAll(List.of(
                 "--datadir=" + data,
                 "--tmpdir=" + directory.path(),
@@ -95,6 +137,15 @@ public final class MySqlServer extends RealServer {
             for (String each : statements) {
                 statement.execute(each);
             }
+        }
+    }
+
+    /** Returns the first column of the first row; empty if there is no row. */
+    public String query(String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(jdbcUrl(), user(), password());
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(sql)) {
+            return result.next() ? result.getString(1) : "";
         }
     }
 

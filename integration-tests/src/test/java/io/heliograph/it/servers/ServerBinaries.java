@@ -38,8 +38,8 @@ final class ServerBinaries {
     }
 
     /** MySQL itself; {@code mysqld} can be a name of MariaDB. */
-    static Optional<Path> mysqld() {
-        return find("MYSQLD", "mysqld-9");
+    static Optional<Path> mysqld(MySqlServer.Release release) {
+        return find(release == MySqlServer.Release.V9 ? "MYSQLD" : "MYSQLD_" + release, "mysqld-" + release.series());
     }
 
     static Optional<Path> mariadbInstallDb() {

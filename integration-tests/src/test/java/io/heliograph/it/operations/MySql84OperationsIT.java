@@ -1,0 +1,14 @@
+package io.heliograph.it.operations;
+
+import io.heliograph.it.servers.MySqlServer;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
+
+@Tag("standalone")
+class MySql84OperationsIT extends OperationContract {
+
+    @Override
+    ServerPair start() throws SQLException {
+        return RealPair.mySql(MySqlServer.Release.V8_4);
+    }
+}

@@ -152,7 +152,7 @@ class MySqlReparentIT {
                         .contains("missing privileges on " + one.address() + ": grant replication_slave_admin");
                 one.run(
                         "create role reparent",
-                        "grant replication_slave_admin, system_variables_admin, connection_admin, process, reload on *.* to reparent",
+                        "grant replication_slave_admin, system_variables_admin, connection_admin, process, reload, system_user on *.* to reparent",
                         "grant reparent to helio@'%'",
                         "set default role reparent to helio@'%'");
 

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -54,6 +55,11 @@ public final class MySqlAdmin implements AutoCloseable {
     /** The {@code replica_net_timeout} for repointed semi-sync replicas, so that they detect a dead master quickly. */
     private static final String NET_TIMEOUT_SECONDS = "4";
 
+    /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default; MariaDB has no such option before 12.0. */
+    private static final int RETRY_COUNT = 30 * 86_400;
+    /** Between two checks whether a stopping applier waits for the rest of a partial transaction. */
+    private static final Duration APPLIER_POLL_INTERVAL = Duration.ofMillis(200);
+
     /** Maximum number of client connections per query of the process list. */
     private static final int MAX_CLIENTS = 1_000;
     /** Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole group. */
@@ -80,6 +86,8 @@ public final class MySqlAdmin implements AutoCloseable {
             "CONNECTION_ADMIN",
             "PROCESS",
             "RELOAD");
+    /** For killing an applier, and clients that have this privilege. Without it, a failover is slower at worst, and so is not refused. */
+    private static final String MYSQL_PREFLIGHT_PRIVILEGE = "SYSTEM_USER";
     /** Required only on a server that runs scheduled events. */
     private static final List<String> MARIADB_EVENT_PRIVILEGES = List.of("EVENT", "SET USER");
 
@@ -88,6 +96,7 @@ public final class MySqlAdmin implements AutoCloseable {
     private static final String MYSQL_NEW_SYNTAX = "8.2";
 
     private static final String LOCK_WAIT_TIMEOUT_ERROR = "1205";
+    private static final String KILL_DENIED_ERROR = "1095";
 
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
 
@@ -223,10 +232,17 @@ public final class MySqlAdmin implements AutoCloseable {
                         .get("done"));
     }
 
-    private static void kill(ServerSession via, String id) throws IOException {
+    /** @throws ServerError if this node's user may not kill that connection */
+    private static void kill(ServerSession via, String id) throws ServerError, IOException {
         try {
             via.run("kill " + id, TIMEOUT);
         } catch (ServerError e) {
+            if (e.code().equals(KILL_DENIED_ERROR)) {
+                throw new ServerError(
+                        e.code(),
+                        "cannot kill connection " + id
+                                + ": grant connection_admin and, on MySQL, system_user to the admin user");
+            }
             // already disconnected
         }
     }
@@ -297,8 +313,8 @@ public final class MySqlAdmin implements AutoCloseable {
             }
         }
         List<String> needed = new ArrayList<>(isMariaDb ? MARIADB_PRIVILEGES : MYSQL_PRIVILEGES);
-        if (isMariaDb && !isFailover) {
-            needed.add(MARIADB_PREFLIGHT_PRIVILEGE);
+        if (!isFailover) {
+            needed.add(isMariaDb ? MARIADB_PREFLIGHT_PRIVILEGE : MYSQL_PREFLIGHT_PRIVILEGE);
         }
         if (runsEvents()) {
             needed.addAll(isMariaDb ? MARIADB_EVENT_PRIVILEGES : MYSQL_EVENT_PRIVILEGES);
@@ -311,8 +327,8 @@ public final class MySqlAdmin implements AutoCloseable {
             return "";
         }
         String user = run("select current_user() as me").get(0).getOrDefault("me", "");
-        return "grant " + String.join(", ", needed).toLowerCase(Locale.ROOT) + " on *.* to '" + user.replace("@", "'@'")
-                + "'";
+        return "grant " + String.join(", ", new LinkedHashSet<>(needed)).toLowerCase(Locale.ROOT) + " on *.* to '"
+                + user.replace("@", "'@'") + "'";
     }
 
     /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */
@@ -693,10 +709,7 @@ public final class MySqlAdmin implements AutoCloseable {
         String semiSync = "set global " + last.semiSyncVariable(true, "enabled");
         boolean hasDisabledSemiSync = false;
         try (ServerSession other = connect()) {
-            settingReadOnly
-                    .handle((rows, failure) -> true)
-                    .completeOnTimeout(false, READ_ONLY_LOCK_DELAY.toMillis(), TimeUnit.MILLISECONDS)
-                    .join();
+            completesWithin(settingReadOnly, READ_ONLY_LOCK_DELAY);
             killClients(other, TIMEOUT);
             if (!settingReadOnly.isDone() && last.isSemiSyncMaster()) {
                 killCommittingClients(other);
@@ -742,11 +755,21 @@ public final class MySqlAdmin implements AutoCloseable {
         }
     }
 
+    /** As {@link #killClients}, for a read-only server: a client that stays connected cannot write, and must not keep it from rejoining. */
+    private boolean disconnectClients(Duration time) throws ServerError, IOException {
+        try {
+            return killClients(session(), time);
+        } catch (ServerError e) {
+            LOG.warn("{}: {}", address, e.getMessage());
+            return true;
+        }
+    }
+
     /**
      * Kills all client connections. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
      * group.
-     *
      * @return false if the time ran out first
+     * @throws ServerError if it may not kill a client, after it has killed the others
      */
     private boolean killClients(ServerSession via, Duration time) throws ServerError, IOException {
         int killed = 0;
@@ -761,14 +784,65 @@ public final class MySqlAdmin implements AutoCloseable {
                             + " or " + IS_COMMITTING + ")"
                             + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,
                     TIMEOUT);
+            ServerError denied = null;
             for (Map<String, String> client : clients) {
                 checkGuard();
-                kill(via, client.getOrDefault("id", client.getOrDefault("ID", "0")));
+                try {
+                    kill(via, client.getOrDefault("id", client.getOrDefault("ID", "0")));
+                } catch (ServerError e) {
+                    denied = e;
+                }
+            }
+            if (denied != null) {
+                throw denied;
             }
             killed += clients.size();
         } while (clients.size() == MAX_CLIENTS && System.nanoTime() < end);
         LOG.info("{}: ended {} client connections", address, killed);
         return clients.size() < MAX_CLIENTS;
+    }
+
+    /**
+     * Stops both threads. MySQL's multi-threaded applier first waits a minute for the rest of a partial transaction (MySQL manual, "STOP
+     * REPLICA Statement"). Once every complete transaction is applied, killing the applier rolls the partial one back at once.
+     */
+    private void stopReplication() throws ServerError, IOException {
+        String sql = "stop " + replicaKeyword();
+        checkGuard();
+        ServerSession locked = session();
+        long begin = System.nanoTime();
+        CompletableFuture<?> stopping = locked.send(sql);
+        try {
+            while (!last.isMariaDb()
+                    && !completesWithin(stopping, APPLIER_POLL_INTERVAL)
+                    && System.nanoTime() - begin < STATEMENT_TIMEOUT.toNanos()) {
+                killApplierIfDrained();
+            }
+        } catch (ServerError e) {
+            LOG.warn("{}: {} may wait a minute for a partial transaction: {}", address, sql, e.getMessage());
+        } finally {
+            finish(locked, sql, stopping, begin, STATEMENT_TIMEOUT);
+        }
+    }
+
+    private void killApplierIfDrained() throws ServerError, IOException {
+        try (ServerSession other = connect()) {
+            ServerStatus now = other.status(TIMEOUT);
+            if (now.executed().contains(now.retrieved())) {
+                checkGuard();
+                // the receiver has stopped already
+                for (Map<String, String> thread : other.run(
+                        "select id as id from information_schema.processlist where user = 'system user'", TIMEOUT)) {
+                    kill(other, thread.getOrDefault("id", "0"));
+                }
+            }
+        }
+    }
+
+    private static boolean completesWithin(CompletableFuture<?> response, Duration time) {
+        return response.handle((rows, failure) -> true)
+                .completeOnTimeout(false, time.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were stopped. */
@@ -788,7 +862,7 @@ public final class MySqlAdmin implements AutoCloseable {
     private void promote(int requiredAcks, long timeoutMillis) throws ServerError, IOException {
         ServerStatus now = refresh();
         if (!now.sources().isEmpty()) {
-            change("stop " + replicaKeyword());
+            stopReplication();
             change("reset " + replicaKeyword() + " all");
         }
         if (requiredAcks > 0) {
@@ -828,9 +902,9 @@ public final class MySqlAdmin implements AutoCloseable {
         }
         boolean wasMaster = now.sources().isEmpty();
         dropTestChannel();
-        boolean hasClients = wasMaster && !killClients(session(), TIMEOUT);
+        boolean hasClients = wasMaster && !disconnectClients(TIMEOUT);
         if (!wasMaster) {
-            change("stop " + replicaKeyword());
+            stopReplication();
         }
         GtidSet needed = refresh().retrieved().subtract(repoint.errant());
         if (!source.executed().contains(needed) && !executedOn(master).contains(needed)) {
@@ -862,7 +936,7 @@ public final class MySqlAdmin implements AutoCloseable {
         }
         if (hasClients) {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
-            killClients(session(), STATEMENT_TIMEOUT);
+            disconnectClients(STATEMENT_TIMEOUT);
         }
     }
 
@@ -912,6 +986,7 @@ public final class MySqlAdmin implements AutoCloseable {
         String name = last.isMariaDb() ? "master_" : "source_";
         return address(master) + ", " + name + "user = '" + quoted(login.user()) + "', " + name + "password = '"
                 + quoted(login.password()) + "', " + name + "connect_retry = 1"
+                + (last.isMariaDb() ? "" : ", source_retry_count = " + RETRY_COUNT)
                 + (hasTls ? ", " + name + "ssl = 1" : last.isMariaDb() ? "" : ", get_source_public_key = 1")
                 + (hasTls && last.isMariaDb() ? ", master_ssl_verify_server_cert = 0" : "");
     }

@@ -277,6 +277,21 @@ class AdminConnectionsTest {
     }
 
     @Test
+    void when_a_client_cannot_be_killed_then_fencing_names_the_privilege_and_the_server_still_rejoins()
+            throws IOException {
+        start(false);
+        master.clients = 3;
+        master.fault = sql -> sql.equals("kill 100000") ? "error: you are not owner of thread" : null;
+
+        assertThat(execute(master, new Operation.Fence()).message()).contains("system_user");
+        assertThat(master.clients).as("the others are killed").isOne();
+
+        succeed(replica, PROMOTE);
+        read(replica);
+        succeed(master, repoint(replica));
+    }
+
+    @Test
     void when_a_master_refuses_read_only_then_fencing_fails_and_semi_sync_stays_on() throws IOException {
         start(true);
         master.semiSync(true);

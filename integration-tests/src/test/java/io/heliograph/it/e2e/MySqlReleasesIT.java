@@ -1,0 +1,174 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.TcpRelay;
+import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.it.servers.MySqlServer.Release;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** One node and three semi-synchronous MySQL servers, with their default applier threads and retry count. */
+@Tag("standalone")
+class MySqlReleasesIT {
+
+    private static final Duration SOON = Patience.seconds(30);
+    private static final String CLUSTER = "/v1/clusters/orders";
+    private static final String ADMIN = MariaDbReplicas.ADMIN + "@'%'";
+
+    private List<MySqlServer> servers = List.of();
+
+    @AfterEach
+    void stop() {
+        servers.forEach(MySqlServer::close);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_a_switchover_is_followed_by_a_crash_in_mid_transaction_then_writes_resume_and_none_is_lost(
+            Release release) throws Exception {
+        startServers(release);
+        MySqlServer second = servers.get(1);
+        try (HeliographGroup group = startNode();
+                WritingApplication application = WritingApplication.start(
+                        servers.stream().map(MySqlServer::jdbcUrl).toList());
+                TcpRelay relay =
+                        TcpRelay.start(0, HostPort.parse(second.address()).port())) {
+            HeliographNode node = group.awaitLeader();
+            application.awaitWrites(20);
+            assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
+                            .orThrow()
+                            .path("blockers")
+                            .toString())
+                    .contains("grant system_user on");
+            servers.get(0).run("grant system_user on *.* to " + ADMIN);
+            await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
+                            CLUSTER, Map.of("autoFailover", true))
+                    .orThrow());
+
+            node.post(CLUSTER + "/switchover", Map.of("candidate", second.address()))
+                    .orThrow();
+
+            application.awaitWrites(20);
+            await("the switchover")
+                    .atMost(SOON)
+                    .until(() ->
+                            topology(node).at("/lastOperation/phase").asText().equals("done"));
+            for (MySqlServer replica : List.of(servers.get(0), servers.get(2))) {
+                assertThat(Long.parseLong(replica.query("select connection_retry_interval * connection_retry_count"
+                                + " from performance_schema.replication_connection_configuration")))
+                        .as("seconds until %s stops reconnecting", replica.address())
+                        .isGreaterThanOrEqualTo(86_400);
+                replica.run(
+                        "stop replica", "change replication source to source_port = " + relay.port(), "start replica");
+            }
+            application.awaitWrites(20);
+            await("readiness")
+                    .atMost(SOON)
+                    .until(() -> topology(node).at("/readiness/ready").asBoolean());
+
+            crashInMidTransaction(second, relay);
+
+            await("the failover")
+                    .atMost(SOON)
+                    .until(() -> !topology(node).path("master").asText().equals(second.address()));
+            application.awaitWrites(20);
+            application.stop();
+            int master = servers.stream()
+                    .map(MySqlServer::address)
+                    .toList()
+                    .indexOf(topology(node).path("master").asText());
+            assertThat(application.missingOn(master)).isEmpty();
+            assertThat(servers.get(master).query("select count(*) from documents"))
+                    .isEqualTo("0");
+            System.out.printf("MySQL %s: no writes for %s ms%n", release, application.pauses());
+        }
+    }
+
+    /** Each replica receives part of a transaction of many events. */
+    private static void crashInMidTransaction(MySqlServer master, TcpRelay relay) {
+        relay.freezeAfter(2_000_000);
+        new Thread(() -> {
+                    try {
+                        master.run(
+                                "insert into documents with recursive n (i) as (select 1 union all select i + 1 from n where i < 999)"
+                                        + " select i, repeat('x', 8000) from n");
+                    } catch (SQLException e) {
+                        // the server is killed while the commit waits for an ACK
+                    }
+                })
+                .start();
+        await("the partial transaction").atMost(SOON).until(relay::hasCut);
+        master.stop();
+        relay.cut();
+    }
+
+    private void startServers(Release release) throws SQLException {
+        servers = Concurrently.start(IntStream.rangeClosed(1, 3)
+                .<Supplier<MySqlServer>>mapToObj(id -> () -> MySqlServer.start(
+                        release, "--server-id=" + id, "--replica-net-timeout=4", release.semiSyncPlugins()))
+                .toList());
+        MySqlServer master = servers.get(0);
+        for (MySqlServer replica : servers.subList(1, 3)) {
+            replica.run(
+                    release.resetBinaryLogs(),
+                    "set global " + release.semiSync(false) + "enabled = 1",
+                    "change replication source to source_host = '127.0.0.1', source_port = %d, source_user = '%s', source_password = '%s', source_auto_position = 1, source_ssl = 1"
+                            .formatted(HostPort.parse(master.address()).port(), master.user(), master.password()),
+                    "start replica",
+                    "set global super_read_only = 1");
+        }
+        String application = MariaDbReplicas.APPLICATION + "@'%'";
+        String password = " identified by '" + MariaDbReplicas.PASSWORD + "'";
+        master.run(
+                "set global " + release.semiSync(true) + "timeout = 86400000",
+                "set global " + release.semiSync(true) + "enabled = 1",
+                "create table documents (id int primary key, body text)",
+                "create user " + application + password,
+                "grant all on *.* to " + application,
+                "create user " + ADMIN + password,
+                "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process, reload on *.* to "
+                        + ADMIN);
+        for (MySqlServer each : servers) {
+            await("the users").atMost(SOON).until(() -> each.query(
+                            "select process_priv from mysql.user where user = '" + MariaDbReplicas.ADMIN + "'")
+                    .equals("Y"));
+        }
+    }
+
+    private HeliographGroup startNode() {
+        Map<String, Object> login = new HashMap<>(MariaDbReplicas.login(MariaDbReplicas.ADMIN));
+        login.put("trust-server-keys", true);
+        HeliographGroup group = HeliographGroup.builder()
+                .nodes("dc1")
+                .topology(Map.of("interval", "1s", "mysql", login, "replication", MariaDbReplicas.replicationLogin()))
+                .start();
+        group.awaitNewestFormats();
+        List<String> addresses = servers.stream().map(MySqlServer::address).toList();
+        group.awaitLeader()
+                .put(CLUSTER, Map.of("master", addresses.get(0), "servers", addresses))
+                .orThrow();
+        return group;
+    }
+
+    private static JsonNode topology(HeliographNode node) {
+        return node.get(CLUSTER + "/topology").body();
+    }
+}

@@ -19,6 +19,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -260,6 +261,8 @@ final class Execution {
                                             .collect(Collectors.joining(", "))
                                     + " from rejoining"));
         }
+        Step entered = all.get(all.size() - 1);
+        all.sort(Comparator.comparingLong(Step::time)); // replicas are repointed during the promotion
         int sent = steps.size();
         loop.await(
                 new Call.Commit(new Command.AdvanceReparent(
@@ -274,7 +277,7 @@ final class Execution {
                         return;
                     }
                     steps.subList(0, Math.min(sent, steps.size())).clear();
-                    log(all.get(all.size() - 1));
+                    log(entered);
                     if (enter.phase() == Reparent.Phase.REPOINTING
                             && !reparent.to().equals(reparent.from())) {
                         String outage = Step.outageMillis(reparent.with(all).timeline())

@@ -282,4 +282,15 @@ class SwitchoverScenarioTest extends Scenario {
         liveness.checkRecovery(() -> {});
         assertThat(sim.master().source()).isNull();
     }
+
+    @Test
+    void when_a_replica_is_repointed_just_after_the_promotion_then_the_timeline_is_in_order() {
+        start(Setup.asynchronous(MYSQL, 3));
+        interfereOnce(last, "stop replica", Simulation.Interference.late(300));
+
+        heliograph("switchover orders --candidate db2:3306");
+
+        expectCompletion();
+        assertThat(sim.reparent().timeline()).extracting(Step::time).isSorted();
+    }
 }

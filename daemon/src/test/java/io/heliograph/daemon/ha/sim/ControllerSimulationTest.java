@@ -1,10 +1,13 @@
 package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Random histories of the real controllers, which must hold the properties of {@link Safety} and {@link Liveness}.
@@ -28,6 +31,24 @@ class ControllerSimulationTest {
             failovers += new RandomHistory(seed).run().checkedFailovers();
         }
         assertThat(failovers).as("histories that reach the check of L1").isGreaterThanOrEqualTo(count / 2);
+    }
+
+    /**
+     * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history;
+     * {@link ReportedDefectsTest} has the same defects as fixed scenarios.
+     */
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "47, a replica is down before the master dies",
+        "14, the master is in maintenance",
+        "572, a replica that cannot be promoted is ahead",
+        "501, the master runs out of connections",
+        "17, the operator promotes a replica",
+        "5, the leader starts after the master has died",
+        "156, the wall clock steps"
+    })
+    void when_a_history_has_revealed_a_reported_defect_then_it_holds_all_properties(long seed, String defect) {
+        assertThatCode(new RandomHistory(seed)::run).as(defect).doesNotThrowAnyException();
     }
 
     @Test

@@ -35,7 +35,7 @@ import java.util.function.BooleanSupplier;
  */
 final class Liveness {
 
-    /** {@code docs/how-to/failover.md} promises about 8 s for a master that hangs. */
+    /** {@code docs/how-to/failover.md} promises about 7 s for a master that hangs. */
     static final long FAILOVER_MILLIS = 12_000;
 
     private static final long ELECTION_MILLIS = 5_000;

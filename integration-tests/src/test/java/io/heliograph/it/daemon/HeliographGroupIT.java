@@ -102,6 +102,10 @@ class HeliographGroupIT {
         follower.wipeData();
         assertThat(follower.dataDir()).doesNotExist();
         follower.start();
+        // it has no vote until it has caught up, and the next test may need its vote
+        Awaitility.await("its vote")
+                .atMost(SOON)
+                .until(() -> follower.get("/health/ready").status() == 200);
         group.awaitSameState();
         assertThat(group.cli("--version").exitCode()).isZero();
     }

@@ -371,6 +371,9 @@ final class ClusterController {
 
     /** Records in the log what the next failover needs to know about semi-sync, or that it cannot rely on it. */
     private void maintainSemiSync(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        if (cluster.policy().isSuspended()) {
+            tenure(cluster).evidence.forgetLostSemiSync();
+        }
         boolean isSettled = !cluster.isDemoting() && phase(cluster) != Reparent.Phase.PROMOTING;
         if (isCommitting || !isSettled || cluster.policy().semiSync().requiredAcks() == 0) {
             return;

@@ -65,7 +65,7 @@ public final class Evidence {
     private final List<Sample<GtidSet>> positions = new ArrayList<>();
     private final Map<HostPort, Replica> replicas = new HashMap<>();
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
-    private final Streak withoutSemiSync = new Streak();
+    private Streak withoutSemiSync = new Streak();
     private @Nullable Moment alive;
     private @Nullable Moment silent;
 
@@ -156,6 +156,11 @@ public final class Evidence {
     /** Whether the master's commits did not wait for enough ACKs in its last probe. */
     public boolean hasLostSemiSync() {
         return withoutSemiSync.holds();
+    }
+
+    /** Call while automatic failover is suspended: earlier probes must not suspend it again once the operator has repaired the master. */
+    public void forgetLostSemiSync() {
+        withoutSemiSync = new Streak();
     }
 
     public boolean mustSuspend() {

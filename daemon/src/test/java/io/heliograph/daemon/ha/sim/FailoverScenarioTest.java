@@ -381,6 +381,19 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_operator_ends_a_suspension_before_the_next_probe_then_it_does_not_return() {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.operator.run("mysql -h db1 -P 3306 -e 'set global rpl_semi_sync_master_enabled = 0'");
+        sim.expect("it is suspended", 6_000, () -> sim.cluster().policy().isSuspended());
+        sim.run(50);
+        db1.setWaitsForAcks(true);
+
+        heliograph("cluster configure orders --auto-failover");
+
+        sim.expectAlways("it is on", 5_000, () -> sim.cluster().policy().isAutomatic());
+    }
+
+    @Test
     void when_the_required_acks_are_lowered_during_a_reparent_then_automatic_failover_is_suspended() {
         start(Setup.semiSync(MYSQL, 4).requiredAcks(2));
         last.kill();

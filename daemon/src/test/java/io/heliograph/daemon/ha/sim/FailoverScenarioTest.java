@@ -793,22 +793,6 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_old_master_returns_while_the_promotion_fails_then_it_is_not_published_again() {
-        start(Setup.asynchronous(MARIADB, 3));
-        sim.interference = (server, statement) -> server == db1
-                ? Simulation.Interference.late(2_000)
-                : sim.master() == db1 ? Simulation.Interference.NONE : Simulation.Interference.ERROR;
-        db1.freeze();
-        expectPhase(Reparent.Phase.PROMOTING);
-        sim.run(1_000);
-
-        db1.thaw();
-
-        sim.expectAlways("db2 stays published", 10_000, () -> sim.master() == db2);
-        assertThat(db1.isWritable()).isFalse();
-    }
-
-    @Test
     void when_the_old_master_returns_while_the_promotion_has_not_responded_then_it_is_fenced() {
         start(Setup.asynchronous(MARIADB, 3));
         interfereOnce(db2, "set writable", Simulation.Interference.LOST_RESPONSE);

@@ -102,7 +102,7 @@ class MySqlReleasesIT {
         }
     }
 
-    /** Each replica receives part of a transaction of many events. */
+    /** At least one replica receives part of a transaction of many events; both share the limit of the relay. */
     private static void crashInMidTransaction(MySqlServer master, TcpRelay relay) {
         relay.freezeAfter(2_000_000);
         new Thread(() -> {

@@ -182,6 +182,8 @@ public final class BinaryFormat {
         writeSemiSync(out, policy.semiSync());
         out.writeLong(policy.maxDataLossMillis());
         writeHostPorts(out, policy.noPromote());
+        out.writeLong(policy.timing().delayMillis());
+        out.writeLong(policy.timing().cooldownMillis());
     }
 
     public static FailoverPolicy readPolicy(DataInputStream in) throws IOException {
@@ -189,7 +191,8 @@ public final class BinaryFormat {
                 ofWireId(FailoverPolicy.Mode.values(), FailoverPolicy.Mode::wireId, in),
                 readSemiSync(in),
                 in.readLong(),
-                readHostPorts(in));
+                readHostPorts(in),
+                new FailoverPolicy.Timing(in.readLong(), in.readLong()));
     }
 
     /** Writes the sorted addresses, then their texts. */
@@ -270,7 +273,8 @@ public final class BinaryFormat {
         out.writeByte(reparent.phase().wireId());
         writeHostPorts(out, reparent.earlierMasters());
         writeTexts(out, reparent.unfenced());
-        writeSemiSync(out, reparent.semiSync());
+        writeSemiSync(out, reparent.baseline().semiSync());
+        out.writeBoolean(reparent.baseline().isAsynchronous());
         writeHostPorts(out, reparent.baseline().witnesses());
         writeHostPorts(out, reparent.baseline().stoppedReplicas());
         writeString(out, reparent.baseline().minimumGtids());
@@ -290,7 +294,8 @@ public final class BinaryFormat {
                 ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
                 readHostPorts(in),
                 readTexts(in),
-                new Reparent.Baseline(readSemiSync(in), readHostPorts(in), readHostPorts(in), readString(in)),
+                new Reparent.Baseline(
+                        readSemiSync(in), in.readBoolean(), readHostPorts(in), readHostPorts(in), readString(in)),
                 readHostPorts(in),
                 readString(in),
                 readString(in),

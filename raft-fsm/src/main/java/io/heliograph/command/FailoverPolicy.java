@@ -12,7 +12,8 @@ import java.util.List;
  *     prove that none is lost
  * @param noPromote servers that are never promoted; sorted
  */
-public record FailoverPolicy(Mode mode, SemiSync semiSync, long maxDataLossMillis, List<HostPort> noPromote) {
+public record FailoverPolicy(
+        Mode mode, SemiSync semiSync, long maxDataLossMillis, List<HostPort> noPromote, Timing timing) {
 
     public static final FailoverPolicy NONE = manual(List.of());
 
@@ -34,22 +35,32 @@ public record FailoverPolicy(Mode mode, SemiSync semiSync, long maxDataLossMilli
         }
     }
 
+    /**
+     * When an automatic failover may begin.
+     *
+     * @param delayMillis a majority of the nodes, and the replicas, must have lost the master for this long
+     * @param cooldownMillis an automatic failover blocks the next one for this long, to prevent flapping; may be 0
+     */
+    public record Timing(long delayMillis, long cooldownMillis) {
+        public static final Timing DEFAULT = new Timing(1_400, 3_600_000);
+    }
+
     public FailoverPolicy {
         noPromote = Monitoring.sorted(noPromote);
     }
 
     public static FailoverPolicy manual(List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, 0, noPromote);
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, 0, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with semi-synchronous replication. */
     public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, 0, noPromote);
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, 0, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with asynchronous replication. */
     public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, maxDataLossMillis, noPromote);
+        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, maxDataLossMillis, noPromote, Timing.DEFAULT);
     }
 
     public boolean isAutomatic() {
@@ -66,6 +77,10 @@ public record FailoverPolicy(Mode mode, SemiSync semiSync, long maxDataLossMilli
     }
 
     public FailoverPolicy suspended() {
-        return new FailoverPolicy(Mode.SUSPENDED, SemiSync.NONE, maxDataLossMillis, noPromote);
+        return new FailoverPolicy(Mode.SUSPENDED, SemiSync.NONE, maxDataLossMillis, noPromote, timing);
+    }
+
+    public FailoverPolicy withTiming(Timing next) {
+        return new FailoverPolicy(mode, semiSync, maxDataLossMillis, noPromote, next);
     }
 }

@@ -18,9 +18,6 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
 
     public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0);
 
-    /** An automatic failover blocks the next one for an hour, to prevent flapping. */
-    public static final long COOLDOWN_MILLIS = 3_600_000;
-
     /**
      * A pause of automatic failover, or the maintenance of one server.
      *

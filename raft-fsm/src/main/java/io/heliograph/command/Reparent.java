@@ -91,15 +91,20 @@ public record Reparent(
      * What was true when the reparent began, and cannot be read from the servers later.
      *
      * @param semiSync the semi-sync settings of the old master, which the new one inherits
+     * @param isAsynchronous whether commits can complete without ACKs despite these settings, for example after a short timeout
      * @param witnesses for a manual failover, the servers that were reachable: each must report its GTID set before a promotion
      * @param stoppedReplicas replicas that the operator had stopped; they are repointed, but stay stopped
      * @param minimumGtids for an automatic failover with asynchronous replication, the GTID set that a candidate needs to stay within the
      *     maximum data loss; otherwise empty
      */
     public record Baseline(
-            SemiSync semiSync, List<HostPort> witnesses, List<HostPort> stoppedReplicas, String minimumGtids) {
+            SemiSync semiSync,
+            boolean isAsynchronous,
+            List<HostPort> witnesses,
+            List<HostPort> stoppedReplicas,
+            String minimumGtids) {
 
-        public static final Baseline NONE = new Baseline(SemiSync.NONE, List.of(), List.of(), "");
+        public static final Baseline NONE = new Baseline(SemiSync.NONE, false, List.of(), List.of(), "");
 
         public Baseline {
             witnesses = Monitoring.sorted(witnesses);
@@ -130,8 +135,9 @@ public record Reparent(
         return kind != Kind.SWITCHOVER;
     }
 
+    /** Returns the semi-sync settings that a safety rule may rely on; {@link Baseline#semiSync} has those that follow the role. */
     public SemiSync semiSync() {
-        return baseline.semiSync();
+        return baseline.isAsynchronous() ? SemiSync.NONE : baseline.semiSync();
     }
 
     /**

@@ -424,7 +424,8 @@ public final class StateMachine {
             if (isRestricted(cluster, next, set.decidedAt())) {
                 return concurrentChange(set.alias());
             }
-            cluster = startCooldown(cluster, set.decidedAt());
+            cluster = startCooldown(
+                    cluster, set.decidedAt(), cluster.policy().timing().cooldownMillis());
         }
         Step published = new Step(set.decidedAt(), Step.Type.PUBLISHED, next.to() + " is published as the master");
         Done done = publishNewMaster(
@@ -471,9 +472,9 @@ public final class StateMachine {
                         || cluster.isInMaintenance(reparent.to(), time));
     }
 
-    private static RegisteredCluster startCooldown(RegisteredCluster cluster, long time) {
-        return cluster.withRestrictions(
-                cluster.restrictions().withCooldownUntil(time + FailoverRestrictions.COOLDOWN_MILLIS));
+    private static RegisteredCluster startCooldown(RegisteredCluster cluster, long time, long millis) {
+        // a cooldown that ends at once would still block a leader whose clock is behind
+        return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(millis == 0 ? 0 : time + millis));
     }
 
     private static CommandResult advanceReparent(ReplicatedState now, AdvanceReparent command) {
@@ -505,9 +506,12 @@ public final class StateMachine {
         boolean rollsBack = cluster.isDemoting() && !aborted.isFailover();
         boolean wouldRestart =
                 cluster.policy().isAutomatic() && !rollsBack && aborted.phase() == Reparent.Phase.PROMOTING;
+        // a short cooldown would start the aborted failover again while the operator repairs the cluster
+        long cooldown =
+                Math.max(cluster.policy().timing().cooldownMillis(), FailoverPolicy.Timing.DEFAULT.cooldownMillis());
         record(
                 now,
-                wouldRestart ? startCooldown(cluster, command.decidedAt()) : cluster,
+                wouldRestart ? startCooldown(cluster, command.decidedAt(), cooldown) : cluster,
                 rollsBack ? aborted : aborted.in(Reparent.Phase.DONE, List.of()));
         return withoutKeys(true);
     }

@@ -66,6 +66,7 @@ final class Commands {
             Map.of(IPV6.address(), "1700000000"),
             new Reparent.Baseline(
                     new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
+                    true,
                     List.of(IPV6.address()),
                     List.of(IPV4.address()),
                     "0-1:1-9"),
@@ -174,7 +175,8 @@ final class Commands {
                         FailoverPolicy.Mode.values()[Math.floorMod(number, 3)],
                         new SemiSync(servers, servers.size(), number),
                         number,
-                        servers),
+                        servers,
+                        new FailoverPolicy.Timing(number + 1, number + 2)),
                 new Placement(dataCentres, servers, true));
     }
 
@@ -217,7 +219,8 @@ final class Commands {
                         phase,
                         servers,
                         Map.of(to, text),
-                        new Reparent.Baseline(new SemiSync(servers, servers.size(), number), servers, servers, text),
+                        new Reparent.Baseline(
+                                new SemiSync(servers, servers.size(), number), number % 2 == 0, servers, servers, text),
                         servers,
                         text,
                         text,

@@ -66,7 +66,12 @@ class SnapshotCodecTest {
         m.done(new Command.SetKnown(
                 "orders", revision(m), List.of(new KnownServer(replica, "1700000000", 12, 0, "0-1:1-9"))));
         SemiSync semiSync = new SemiSync(List.of(replica), 1, 10_000);
-        FailoverPolicy policy = new FailoverPolicy(FailoverPolicy.Mode.AUTOMATIC, semiSync, 5_000, List.of(from));
+        FailoverPolicy policy = new FailoverPolicy(
+                FailoverPolicy.Mode.AUTOMATIC,
+                semiSync,
+                5_000,
+                List.of(from),
+                new FailoverPolicy.Timing(30_000, 600_000));
         Placement placement = new Placement(Map.of(replica, "dc2", from, "dc1"), List.of(replica), true);
         m.done(m.configure(
                 "orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(from, replica), policy, placement)));
@@ -76,7 +81,7 @@ class SnapshotCodecTest {
                 Reparent.Kind.MANUAL_FAILOVER,
                 from,
                 from,
-                new Reparent.Baseline(semiSync, List.of(replica), List.of(from), "0-1:1-9"),
+                new Reparent.Baseline(semiSync, true, List.of(replica), List.of(from), "0-1:1-9"),
                 "db5 is off");
         m.done(new Command.BeginReparent("orders", revision(m), reparent, 8));
     }

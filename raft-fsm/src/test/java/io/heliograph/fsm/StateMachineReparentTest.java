@@ -214,8 +214,7 @@ class StateMachineReparentTest {
         assertThat(reparent().phase()).isEqualTo(after);
         assertThat(reparent().to()).isEqualTo(cluster().master().address()).hasToString(master);
         assertThat(m.value("mysql/master/orders")).isEqualTo(key);
-        assertThat(cluster().restrictions().cooldownUntil() == 2000 + FailoverRestrictions.COOLDOWN_MILLIS)
-                .isEqualTo(startsCooldown);
+        assertThat(cluster().restrictions().cooldownUntil() == 2000 + 3_600_000).isEqualTo(startsCooldown);
         assertThat(reparent().timeline()).endsWith(new Step(2000, Step.Type.ABORTED, "aborted by bob"));
         assertThat(promote(reparent().id(), "db2:3306")).isFalse();
     }
@@ -447,6 +446,34 @@ class StateMachineReparentTest {
 
         assertThat(m.refused(new BeginReparent("orders", before, reparent, 5)).reason())
                 .isEqualTo(Reason.CONCURRENT_CHANGE);
+    }
+
+    private void setCooldown(long millis) {
+        FailoverPolicy policy =
+                FailoverPolicy.asynchronous(5_000, List.of()).withTiming(new FailoverPolicy.Timing(1_400, millis));
+        m.done(m.configure("orders", cluster().settings().orElseThrow().withPolicy(policy)));
+    }
+
+    /** The second failover is decided at 5, by a clock that is behind that of the first. */
+    @ParameterizedTest
+    @CsvSource({"0, 0", "60000, 61234"})
+    void when_a_cooldown_is_configured_then_it_restricts_the_next_automatic_failover(long millis, long until) {
+        setCooldown(millis);
+        runUntil(Kind.AUTOMATIC_FAILOVER, Phase.REPOINTING);
+        setCooldown(1);
+
+        assertThat(cluster().restrictions().cooldownUntil()).isEqualTo(until);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1) instanceof CommandResult.Done)
+                .isEqualTo(millis == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 3602000", "7200000, 7202000"})
+    void when_a_failover_is_aborted_then_the_cooldown_is_at_least_an_hour(long millis, long until) {
+        setCooldown(millis);
+        runUntil(Kind.AUTOMATIC_FAILOVER, Phase.DEMOTING);
+        abort();
+        assertThat(cluster().restrictions().cooldownUntil()).isEqualTo(until);
     }
 
     @Test

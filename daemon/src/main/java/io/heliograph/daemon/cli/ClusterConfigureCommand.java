@@ -61,6 +61,21 @@ final class ClusterConfigureCommand extends WriteCommand {
     String maxDataLoss;
 
     @Option(
+            names = "--failover-delay",
+            paramLabel = "TIME|default",
+            description =
+                    "How long the master must be dead before an automatic failover, up to 10m; default and minimum: 1400ms.")
+    @Nullable
+    String failoverDelay;
+
+    @Option(
+            names = "--cooldown",
+            paramLabel = "TIME|default",
+            description = "How long an automatic failover blocks the next one, 0s to 30d; default: 1h.")
+    @Nullable
+    String cooldown;
+
+    @Option(
             names = "--no-promote",
             paramLabel = "SERVER|none",
             description = "Never promote this server. Replaces the current list.")
@@ -95,6 +110,8 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("kind", kind)
                 .put("autoFailover", autoFailover)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
+                .put("failoverDelay", failoverDelay)
+                .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)
                 .replacement("noPromote", noPromote)
                 .replacement("prefer", prefer)
                 .put("sameDcOnly", sameDcOnly);

@@ -1,7 +1,9 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.FailoverPolicy.Timing;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.config.Durations;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -18,7 +20,7 @@ final class ClusterText {
 
     private ClusterText() {}
 
-    /** One {@code name: value} line per setting, then the readiness. Restrictions that are not set have no line. */
+    /** One {@code name: value} line per setting, then the readiness. Settings with their default value have no line. */
     static List<String> settings(JsonNode cluster) {
         JsonNode monitoring = cluster.path("monitoring");
         if (!monitoring.isObject()) {
@@ -41,6 +43,8 @@ final class ClusterText {
         if (isAutomatic || monitoring.hasNonNull("maxDataLoss")) {
             lines.add("maximum data loss: " + monitoring.path("maxDataLoss").asText("none"));
         }
+        addTime(lines, "failover delay: ", monitoring.path("failoverDelay"), Timing.DEFAULT.delayMillis());
+        addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
         addList(lines, "preferred candidates: ", monitoring.path("prefer"));
         addList(lines, "never promoted: ", monitoring.path("noPromote"));
         if (monitoring.path("sameDcOnly").asBoolean()) {
@@ -124,6 +128,12 @@ final class ClusterText {
         return time.asText().startsWith("9999")
                 ? state + " since the group was restored"
                 : time.isTextual() ? state + " until " + time.asText() : "";
+    }
+
+    private static void addTime(List<String> lines, String label, JsonNode time, long defaultMillis) {
+        if (time.isTextual() && !time.asText().equals(Durations.shortText(defaultMillis))) {
+            lines.add(label + time.asText());
+        }
     }
 
     private static void addList(List<String> lines, String label, JsonNode servers) {

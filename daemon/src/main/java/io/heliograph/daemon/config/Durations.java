@@ -26,4 +26,15 @@ public final class Durations {
     public static String text(Duration duration) {
         return duration.toMillis() % 1000 == 0 ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
     }
+
+    /** Formats milliseconds in the largest unit that divides them, as an operator would type them: {@code 90s}, {@code 1h}. */
+    public static String shortText(long millis) {
+        Duration time = Duration.ofMillis(millis);
+        if (millis == 0 || millis % 60_000 != 0) {
+            return text(time);
+        }
+        return time.toMinutesPart() != 0
+                ? time.toMinutes() + "m"
+                : time.toHoursPart() != 0 ? time.toHours() + "h" : time.toDays() + "d";
+    }
 }

@@ -216,7 +216,7 @@ class ClusterCommandsTest {
                 .containsExactly(
                         "heliograph: nothing changed:", "  - --max-data-loss is short", "  - --server is long");
         server.respond(400, json("{'detail':'the field master has no port, and the field other is unknown'}"));
-        run("publish a db1").expectFailure(ExitCodes.REFUSED, "MASTER has no port, and the field other is unknown");
+        run("publish a db1").expectFailure(ExitCodes.USAGE, "MASTER has no port, and the field other is unknown");
     }
 
     private Run discover(String answers, String options) {

@@ -130,9 +130,14 @@ class InitializedNodeTest {
         assertThat(done("maintenance 127.0.0.37:1 --for 1h --reason patch"))
                 .contains("maintenance: 127.0.0.37:1 until 2", "(patch)");
         assertThat(done("cluster show stock")).contains("paused until 2", "(patch)", "candidates: none");
-        run("cluster configure stock --max-data-loss 1s").expectFailure(1, "--max-data-loss");
-        run("pause stock --for soon").expectFailure(1, "--for");
-        run("token create short --role read --expires-in soon").expectFailure(1, "--expires-in: 'soon'");
+        run("cluster configure stock --max-data-loss 1s").expectFailure(2, "--max-data-loss");
+        run("cluster configure stock --failover-delay soon").expectFailure(2, "--failover-delay should be");
+        assertThat(done("cluster configure stock --failover-delay 30s --cooldown none"))
+                .contains("failover delay: 30s", "cooldown: 0s");
+        assertThat(done("cluster configure stock --failover-delay default --cooldown default"))
+                .doesNotContain("failover delay", "cooldown");
+        run("pause stock --for soon").expectFailure(2, "--for");
+        run("token create short --role read --expires-in soon").expectFailure(2, "--expires-in: 'soon'");
 
         done("resume stock");
         done("resume --server 127.0.0.37:1");

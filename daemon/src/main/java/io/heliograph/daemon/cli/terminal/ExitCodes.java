@@ -27,6 +27,7 @@ public final class ExitCodes {
             return DONE;
         }
         return switch (status) {
+            case 400 -> USAGE;
             case 503 -> NOT_REACHABLE;
             case 504 -> UNKNOWN;
             default -> REFUSED;

@@ -46,8 +46,6 @@ import org.slf4j.event.Level;
  */
 final class ClusterController {
 
-    /** A majority of the nodes, and the replicas, must have lost the master for this long. */
-    private static final Duration DEAD_MASTER_DELAY = Duration.ofMillis(1_400);
     /** An older round says nothing about the master. */
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
     /** When an intermediate master has been unreachable this long, its replicas are repointed to the master. */
@@ -56,7 +54,7 @@ final class ClusterController {
     private static final Duration HOOK_TTL = Duration.ofSeconds(30);
 
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
-    /** An older list of disabled events is not trusted. */
+    /** An older list of disabled events is not trusted; the failover delay is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
@@ -267,7 +265,7 @@ final class ClusterController {
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
         boolean isReachable = probe != null && probe.isReachable();
-        boolean isDead = current.deadStreak.heldFor(DEAD_MASTER_DELAY) && isFresh(current.lastRound, ROUND_TTL);
+        boolean isDead = current.deadStreak.heldFor(failoverDelay(cluster)) && isFresh(current.lastRound, ROUND_TTL);
         boolean mayHaveRestarted = probe != null && !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
         if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? mayHaveRestarted : isDead)) {
             return Optional.empty();
@@ -310,7 +308,7 @@ final class ClusterController {
                 master,
                 master,
                 new Reparent.Baseline(
-                        cluster.semiSync(), List.of(), Replicas.stopped(cluster, reachable), minimumGtids),
+                        cluster.semiSync(), false, List.of(), Replicas.stopped(cluster, reachable), minimumGtids),
                 "automatic failover: " + cause);
     }
 
@@ -351,7 +349,7 @@ final class ClusterController {
             execution = current;
             Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
             Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
-            if (reparent.isFailover() && events != null && isFresh(events, EVENTS_TTL)) {
+            if (reparent.isFailover() && events != null && isFresh(events, EVENTS_TTL.plus(failoverDelay(cluster)))) {
                 current.attempt().setDisabledEvents(events.value());
             }
         }
@@ -491,6 +489,10 @@ final class ClusterController {
             tenure = current;
         }
         return current;
+    }
+
+    private static Duration failoverDelay(RegisteredCluster cluster) {
+        return Duration.ofMillis(cluster.policy().timing().delayMillis());
     }
 
     private static Reparent.Phase phase(RegisteredCluster cluster) {

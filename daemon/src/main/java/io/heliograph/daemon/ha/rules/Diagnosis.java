@@ -169,11 +169,15 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                         "the master is unreachable, and automatic failover is blocked",
                         blocked.blockers().get(0));
             }
+            long delay = policy.timing().delayMillis();
+            String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
+                    ? " starts when the master has been dead for " + DataLoss.seconds(delay)
+                    : " is starting";
             return new Diagnosis(
                     verdict,
                     master,
                     current instanceof Readiness.Ready ready
-                            ? "an automatic failover to " + ready.candidate() + " is starting"
+                            ? "an automatic failover to " + ready.candidate() + start
                             : "automatic failover is on",
                     "");
         }

@@ -383,6 +383,7 @@ public final class Preflight {
                 request.isFailover() && request.candidate() == null ? from : to,
                 new Reparent.Baseline(
                         semiSync(to),
+                        false,
                         request.isFailover() ? List.copyOf(view.keySet()) : List.of(),
                         Replicas.stopped(cluster, view),
                         ""),

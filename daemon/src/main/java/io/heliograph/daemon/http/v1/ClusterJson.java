@@ -81,6 +81,8 @@ public record ClusterJson(LocalNode node, Topology topology) {
         json.put("autoFailover", policy.isAutomatic()).put("suspended", policy.isSuspended());
         long maxDataLoss = policy.maxDataLossMillis();
         json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
+        json.put("failoverDelay", Durations.shortText(policy.timing().delayMillis()));
+        json.put("cooldown", Durations.shortText(policy.timing().cooldownMillis()));
         json.set("noPromote", addresses(policy.noPromote()));
         json.set("prefer", addresses(placement.preferred()));
         json.put("sameDcOnly", placement.isSameDcOnly());

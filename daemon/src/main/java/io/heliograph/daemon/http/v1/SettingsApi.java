@@ -126,7 +126,8 @@ public record SettingsApi(
         boolean hasSameServers = current != null
                 && current.kind() == next.kind()
                 && current.servers().equals(next.servers());
-        boolean isVerified = hasSameServers && cluster.policy().equals(next.policy());
+        boolean isVerified = hasSameServers
+                && cluster.policy().withTiming(next.policy().timing()).equals(next.policy());
         ClusterSettings verified = next.policy().isAutomatic() && !isVerified
                 ? next.withPolicy(verifyAutoFailover(cluster, next, patch.isForced()))
                 : next;
@@ -150,7 +151,7 @@ public record SettingsApi(
                             isForced,
                             problems);
             if (problems.isEmpty()) {
-                return policy;
+                return policy.withTiming(next.policy().timing());
             }
         }
         throw new HttpProblem(

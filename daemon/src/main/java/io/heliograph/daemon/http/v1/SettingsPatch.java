@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverPolicy.Timing;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.SemiSync;
@@ -38,6 +39,8 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "monitor",
             "autoFailover",
             "maxDataLoss",
+            "failoverDelay",
+            "cooldown",
             "noPromote",
             "prefer",
             "sameDcOnly",
@@ -48,6 +51,9 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
 
     /** The nodes keep the master's GTID positions for one minute. */
     private static final Duration MAX_DATA_LOSS = Duration.ofSeconds(50);
+
+    private static final Duration MAX_FAILOVER_DELAY = Duration.ofMinutes(10);
+    private static final Duration MAX_COOLDOWN = Duration.ofDays(30);
 
     private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
@@ -110,7 +116,31 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
                 Json.text(body, "maxDataLoss")
                         .map(SettingsPatch::maxDataLossMillis)
                         .orElse(current.maxDataLossMillis()),
-                serverList("noPromote", current.noPromote(), servers));
+                serverList("noPromote", current.noPromote(), servers),
+                timing(current.timing()));
+    }
+
+    private Timing timing(Timing current) {
+        long delay = Timing.DEFAULT.delayMillis();
+        return new Timing(
+                millis("failoverDelay", delay, delay, MAX_FAILOVER_DELAY).orElse(current.delayMillis()),
+                millis("cooldown", Timing.DEFAULT.cooldownMillis(), 0, MAX_COOLDOWN)
+                        .orElse(current.cooldownMillis()));
+    }
+
+    /** The time in a field, which may also be {@code default}; empty if the field is absent. */
+    private Optional<Long> millis(String field, long byDefault, long min, Duration max) {
+        return Json.text(body, field)
+                .map(text -> text.equals("default")
+                        ? byDefault
+                        : Durations.parse(text)
+                                .map(Duration::toMillis)
+                                .filter(millis -> millis >= min && millis <= max.toMillis())
+                                .orElseThrow(() -> Fields.invalid(
+                                        field,
+                                        "should be a time from " + Durations.shortText(min) + " to "
+                                                + Durations.shortText(max.toMillis())
+                                                + ", such as 30s, or default, not '" + text + "'")));
     }
 
     private static long maxDataLossMillis(String text) {

@@ -128,6 +128,8 @@ paths:
                 monitor: { description: "false stops monitoring and drops all settings.", type: boolean }
                 autoFailover: { type: boolean }
                 maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover may lose the writes of this period, from 3s to 50s. 0s: semi-sync must prove that none is lost." }
+                failoverDelay: { type: string, example: "30s", description: "How long the master must be dead before an automatic failover, from 1400ms to 10m. default: 1400ms." }
+                cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
@@ -766,6 +768,8 @@ components:
         autoFailover: { type: boolean }
         suspended: { description: "Automatic failover was turned off because the master's commits no longer waited for semi-sync ACKs.", type: boolean }
         maxDataLoss: { description: "A time such as 5s; null if no acknowledged write may be lost.", type: [string, "null"] }
+        failoverDelay: { type: string, example: "1400ms" }
+        cooldown: { type: string, example: "1h" }
         noPromote: *servers
         prefer: *servers
         sameDcOnly: { type: boolean }
@@ -774,7 +778,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, suspended, maxDataLoss, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, suspended, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Topology:
       type: object

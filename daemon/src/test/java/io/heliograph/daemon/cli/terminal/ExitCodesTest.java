@@ -42,7 +42,7 @@ class ExitCodesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"300, 1", "400, 1", "401, 1", "404, 1", "409, 1", "413, 1", "500, 1", "503, 3", "504, 4"})
+    @CsvSource({"300, 1", "400, 2", "401, 1", "404, 1", "409, 1", "413, 1", "500, 1", "503, 3", "504, 4"})
     void when_the_server_responds_with_an_error_then_its_message_is_printed_and_the_status_sets_the_exit_code(
             int status, int exitCode) {
         server.respond(status, "{\"detail\":\"the server's own words\"}");

@@ -111,6 +111,8 @@ class SettingsApiTest {
                     'addServers':['db4:3306']         | 'removeServers':['db4:3306']     | servers
                     'dataCentres':{'db2:3306':'dc2'}  | 'dataCentres':{'db2:3306':null}  | dataCentres
                     'maxDataLoss':'5s'                | 'maxDataLoss':'0s'               | maxDataLoss
+                    'failoverDelay':'90s'             | 'failoverDelay':'default'        | failoverDelay
+                    'cooldown':'0s'                   | 'cooldown':'default'             | cooldown
                     'noPromote':['db3:3306']          | 'noPromote':[]                   | noPromote
                     'prefer':['db3:3306','db2:3306']  | 'prefer':[]                      | prefer
                     """)
@@ -174,6 +176,9 @@ class SettingsApiTest {
                     'sameDcOnly':true                               | none is declared for db1:3306, db2:3306, db3:3306
                     'maxDataLoss':'1s'                              | the field maxDataLoss should be a time from 3s
                     'maxDataLoss':'x'                               | the field maxDataLoss should be a time from 3s
+                    'failoverDelay':'1s'                            | the field failoverDelay should be a time from 1400ms to 10m
+                    'failoverDelay':'11m'                           | the field failoverDelay should be a time from 1400ms to 10m
+                    'cooldown':'-1h'                                | the field cooldown should be a time from 0s to 30d
                     'monitor':false                                 | cannot be combined
                     """)
     void when_one_setting_is_invalid_then_none_is_changed(String fields, String problem) {
@@ -206,6 +211,18 @@ class SettingsApiTest {
         assertThat(reply.status()).isEqualTo(409);
         assertThat(reply.json().path("problems")).isNotEmpty();
         assertThat(cluster()).isEqualTo(before);
+    }
+
+    /** No server of this test responds. */
+    @Test
+    void when_only_the_timing_changes_then_no_server_is_checked_and_a_suspension_keeps_it() {
+        enableAutoFailover();
+        SemiSync semiSync = cluster().policy().semiSync();
+        JsonNode settings = configure("'failoverDelay':'90s','cooldown':'120m'");
+        assertThat(settings.path("cooldown").asText()).isEqualTo("2h");
+        assertThat(cluster().policy().semiSync()).isEqualTo(semiSync);
+        node.commit(new io.heliograph.command.Command.SuspendFailover("orders"));
+        assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 7_200_000));
     }
 
     @Test

@@ -17,8 +17,16 @@ public sealed interface Operation<T> {
     /** Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a semi-sync ACK. */
     record Fence() implements Operation<Boolean> {}
 
-    /** Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log otherwise. */
-    record StopReceiver() implements Operation<Boolean> {}
+    /**
+     * Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log otherwise.
+     *
+     * @param keepsAcks whether to leave the replica side of semi-sync as it is, because nothing relies on it
+     */
+    record StopReceiver(boolean keepsAcks) implements Operation<Boolean> {
+        public StopReceiver() {
+            this(false);
+        }
+    }
 
     record StartApplier() implements Operation<Boolean> {}
 

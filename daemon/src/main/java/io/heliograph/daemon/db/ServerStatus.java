@@ -56,7 +56,8 @@ public record ServerStatus(
     /** Placeholder for a server that has not been probed successfully. */
     public static final ServerStatus UNKNOWN = of("", "", GtidSet.NONE);
 
-    private static final long DAY_MILLIS = 86_400_000;
+    /** With a shorter semi-sync timeout, replication counts as asynchronous. */
+    public static final long DAY_MILLIS = 86_400_000;
 
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */

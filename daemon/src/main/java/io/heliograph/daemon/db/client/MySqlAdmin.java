@@ -508,8 +508,8 @@ public final class MySqlAdmin implements AutoCloseable {
             demote();
         } else if (next instanceof Operation.Fence) {
             fence();
-        } else if (next instanceof Operation.StopReceiver) {
-            stopReceiver();
+        } else if (next instanceof Operation.StopReceiver stop) {
+            stopReceiver(stop.keepsAcks());
         } else if (next instanceof Operation.StartApplier) {
             change("start " + replicaKeyword() + " sql_thread");
         } else if (next instanceof Operation.Promote promote) {
@@ -846,9 +846,9 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /** Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were stopped. */
-    private void stopReceiver() throws ServerError, IOException {
+    private void stopReceiver(boolean keepsAcks) throws ServerError, IOException {
         change("stop " + replicaKeyword() + " io_thread");
-        if (last.supportsSemiSync()) {
+        if (!keepsAcks && last.supportsSemiSync()) {
             set(last.semiSyncVariable(false, "enabled"), "0");
         }
     }

@@ -82,6 +82,8 @@ final class ClusterController {
         private @Nullable Sample<Set<String>> disabledEvents;
 
         private @Nullable Moment eventsQueried;
+        /** The master's status when it was last writable. A restart turns semi-sync off. */
+        private @Nullable ServerStatus lastWritable;
 
         Tenure(HostPort master) {
             this.master = master;
@@ -117,6 +119,12 @@ final class ClusterController {
     void onProbe(HostPort server, Sample<Outcome<ServerStatus>> result) {
         cluster().ifPresent(cluster -> {
             tenure(cluster).evidence.observe(cluster, server, result);
+            if (server.equals(cluster.master().address())) {
+                result.value()
+                        .result()
+                        .filter(ServerStatus::isWritable)
+                        .ifPresent(status -> tenure(cluster).lastWritable = status);
+            }
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
@@ -297,10 +305,11 @@ final class ClusterController {
                                 : List.of(Execution.writesStopped(context.now(), master, loss))));
     }
 
-    private static Reparent automatic(
+    private Reparent automatic(
             RegisteredCluster cluster, Map<HostPort, ProbeResult> view, GtidSet minimum, String cause) {
         HostPort master = cluster.master().address();
-        String minimumGtids = cluster.policy().maxDataLossMillis() > 0 ? minimum.toString() : "";
+        boolean isAsynchronous = cluster.policy().maxDataLossMillis() > 0;
+        String minimumGtids = isAsynchronous ? minimum.toString() : "";
         Map<HostPort, ProbeResult> reachable = new HashMap<>(view);
         reachable.values().removeIf(each -> !each.isReachable());
         return Reparent.of(
@@ -308,8 +317,28 @@ final class ClusterController {
                 master,
                 master,
                 new Reparent.Baseline(
-                        cluster.semiSync(), false, List.of(), Replicas.stopped(cluster, reachable), minimumGtids),
+                        isAsynchronous
+                                ? Replicas.semiSync(cluster, reachable, semiSyncSource(cluster, reachable))
+                                : cluster.semiSync(),
+                        isAsynchronous,
+                        List.of(),
+                        Replicas.stopped(cluster, reachable),
+                        minimumGtids),
                 "automatic failover: " + cause);
+    }
+
+    /** The status with the master's semi-sync settings, or a replica's if this node has never seen it writable; null without semi-sync. */
+    private @Nullable ServerStatus semiSyncSource(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        ServerStatus master = tenure(cluster).lastWritable;
+        if (master != null) {
+            return master.isSemiSyncMaster() ? master : null;
+        }
+        return cluster.monitoring().orElseThrow().servers().stream()
+                .flatMap(server -> Stream.ofNullable(view.get(server)))
+                .map(ProbeResult::server)
+                .filter(ServerStatus::isSemiSyncReplica)
+                .findFirst()
+                .orElse(null);
     }
 
     /** Runs the pre-failover hook first, unless the master is only made writable again. The hook blocks neither this nor another cluster. */

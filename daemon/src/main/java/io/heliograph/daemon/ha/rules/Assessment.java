@@ -232,9 +232,14 @@ public record Assessment(
                         ? cluster.semiSync().servers().contains(server)
                         : !at(server).isReachable() || at(server).server().isSemiSyncReplica())
                 .toList();
-        if (!isAutomatic
-                && (replicas.isEmpty()
-                        || (at(master()).writable() && at(master()).server().fencingAcks() == 0))) {
+        // a master that is not writable no longer shows its settings, but a replica usually has the same timeout
+        boolean mayFallBack = at(master()).writable()
+                ? at(master()).server().fencingAcks() == 0
+                : replicas.stream()
+                        .map(this::at)
+                        .filter(ProbeResult::isReachable)
+                        .anyMatch(each -> each.server().semiSyncTimeoutMillis() < ServerStatus.DAY_MILLIS);
+        if (!isAutomatic && (replicas.isEmpty() || mayFallBack)) {
             return Optional.of(new Blocker(
                     Blocker.Kind.ASYNCHRONOUS,
                     master(),

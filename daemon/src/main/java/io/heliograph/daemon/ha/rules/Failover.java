@@ -136,7 +136,8 @@ final class Failover {
         boolean isRelayLogExpendable = !replica.server().isPromotable()
                 && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
         if (Replicas.isApplierRunning(replica) || isRelayLogExpendable) {
-            return Round.run(server, new Operation.StopReceiver());
+            return Round.run(
+                    server, new Operation.StopReceiver(reparent.baseline().isAsynchronous()));
         }
         // with both threads stopped, MariaDB would discard the relay log
         boolean isNeeded = replica.server().isPromotable()

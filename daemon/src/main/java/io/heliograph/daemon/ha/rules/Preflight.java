@@ -377,13 +377,14 @@ public final class Preflight {
         if (to == null) {
             return null;
         }
+        SemiSync semiSync = semiSync(to);
         return Reparent.of(
                 request.kind(),
                 from,
                 request.isFailover() && request.candidate() == null ? from : to,
                 new Reparent.Baseline(
-                        semiSync(to),
-                        false,
+                        semiSync,
+                        cluster.policy().maxDataLossMillis() > 0 || semiSync.timeoutMillis() < ServerStatus.DAY_MILLIS,
                         request.isFailover() ? List.copyOf(view.keySet()) : List.of(),
                         Replicas.stopped(cluster, view),
                         ""),
@@ -393,22 +394,14 @@ public final class Preflight {
     private SemiSync semiSync(HostPort to) {
         Reparent last = cluster.reparentOrNull();
         if (last != null && (cluster.isDemoting() || last.phase() == Reparent.Phase.PROMOTING)) {
-            return last.semiSync(); // it has turned semi-sync off on the replicas
+            return last.baseline().semiSync(); // it has turned semi-sync off on the replicas
         }
-        if (cluster.policy().isAutomatic()) {
+        if (cluster.policy().semiSync().requiredAcks() > 0) {
             return cluster.semiSync();
-        }
-        if (!isSemiSync()) {
-            return SemiSync.NONE;
         }
         ServerStatus master = status(from);
         ServerStatus settings = master.isSemiSyncMaster() ? master : statuses.getOrDefault(to, master);
-        return new SemiSync(
-                monitored.stream()
-                        .filter(server -> server.equals(from) || status(server).isSemiSyncReplica())
-                        .toList(),
-                settings.requiredAcks(),
-                settings.semiSyncTimeoutMillis());
+        return Replicas.semiSync(cluster, view, isSemiSync() ? settings : null);
     }
 
     private Outcome<ServerStatus> outcome(HostPort server) {

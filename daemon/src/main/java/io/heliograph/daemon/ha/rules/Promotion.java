@@ -22,6 +22,8 @@ final class Promotion {
 
     /** After this time without enough semi-sync replicas, the new master falls back to asynchronous replication. */
     private static final Duration SEMI_SYNC_ACK_TIMEOUT = Duration.ofSeconds(5);
+    /** With at most this semi-sync timeout, the default of the servers, the new master is left to fall back by itself. */
+    private static final long ORDINARY_TIMEOUT_MILLIS = 10_000;
     /** A rejoined master must stay free of errant transactions this long: MariaDB lets privileged users bypass {@code read_only}. */
     private static final Duration REJOIN_QUIET_PERIOD = Duration.ofSeconds(3);
 
@@ -31,6 +33,9 @@ final class Promotion {
     private final Attempt attempt;
     private final HostPort master;
     private final SemiSync semiSync;
+    /** Whether {@link #semiSync} only follows the role, and protects no write. */
+    private final boolean isAsynchronous;
+
     private final List<HostPort> errantServers = new ArrayList<>();
 
     Promotion(Round round) {
@@ -39,7 +44,19 @@ final class Promotion {
         this.reparent = round.reparent();
         this.attempt = round.attempt();
         this.master = cluster.master().address();
-        this.semiSync = cluster.policy().isAutomatic() ? cluster.semiSync() : reparent.semiSync();
+        this.isAsynchronous = reparent.baseline().isAsynchronous()
+                && cluster.policy().semiSync().requiredAcks() == 0;
+        SemiSync wanted = cluster.policy().isAutomatic() && !isAsynchronous
+                ? cluster.semiSync()
+                : reparent.baseline().semiSync();
+        this.semiSync = maySkipSemiSync(master) ? new SemiSync(wanted.servers(), 0, 0) : wanted;
+    }
+
+    /** A missing plugin must not keep an asynchronous cluster without a master. */
+    private boolean maySkipSemiSync(HostPort server) {
+        return isAsynchronous
+                && round.isReachable(server)
+                && !round.at(server).server().supportsSemiSync();
     }
 
     List<Action> next() {
@@ -90,7 +107,7 @@ final class Promotion {
         if (attempt.beingFenced != null && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
             return Round.await(attempt.beingFenced, "is being fenced", "");
         }
-        return round.hasTakenLongerThan(Attempt.TIMEOUT) && semiSync.requiredAcks() > 0
+        return round.hasTakenLongerThan(Attempt.TIMEOUT) && semiSync.requiredAcks() > 0 && !isAsynchronous
                 ? List.of() // its commits get no ACK
                 : round.servers().stream()
                         .filter(server -> !server.equals(master)
@@ -141,8 +158,11 @@ final class Promotion {
         if (!attempt.lacksAcks.heldFor(SEMI_SYNC_ACK_TIMEOUT)) {
             return Round.await(master, "has too few semi-sync replicas", "");
         }
+        if (isAsynchronous && semiSync.timeoutMillis() <= ORDINARY_TIMEOUT_MILLIS) {
+            return enableEvents();
+        }
         // no automatic failover may rely on ACKs from now on
-        return cluster.policy().isAutomatic()
+        return cluster.policy().isAutomatic() && !isAsynchronous
                 ? List.of(new Action.SuspendFailover())
                 : Round.run(master, new Operation.SetSemiSync(false));
     }
@@ -195,6 +215,7 @@ final class Promotion {
         }
         boolean mustRun = !reparent.baseline().stoppedReplicas().contains(server);
         boolean sendsAcks = semiSync.servers().contains(server)
+                && !maySkipSemiSync(server)
                 && !Reconcile.isLeaving(
                         cluster, round.view(), server, round.now().millis());
         if (!isRepointed) {

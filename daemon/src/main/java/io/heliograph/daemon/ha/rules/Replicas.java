@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Facts about replicas that several rules need. */
 public final class Replicas {
@@ -84,6 +86,31 @@ public final class Replicas {
                 : last.baseline().stoppedReplicas().stream()
                         .filter(server -> cluster.isDemoting() || !view.containsKey(server) || isStopped.test(server))
                         .toList();
+    }
+
+    /**
+     * The semi-sync settings that the next master inherits, unless the cluster's policy has them.
+     *
+     * @param source has the timeout and the ACK count; null if the master did not wait for ACKs
+     */
+    public static SemiSync semiSync(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, @Nullable ServerStatus source) {
+        // a running reparent has turned semi-sync off on the servers that it has not repointed yet
+        Reparent.Baseline running = cluster.isReparenting()
+                ? Objects.requireNonNull(cluster.reparentOrNull()).baseline()
+                : Reparent.Baseline.NONE;
+        if (source == null) {
+            return running.isAsynchronous() ? running.semiSync() : SemiSync.NONE;
+        }
+        return new SemiSync(
+                cluster.monitoring().orElseThrow().servers().stream()
+                        .filter(server -> server.equals(cluster.master().address())
+                                || running.semiSync().servers().contains(server)
+                                || (view.containsKey(server)
+                                        && view.get(server).server().isSemiSyncReplica()))
+                        .toList(),
+                source.requiredAcks(),
+                source.semiSyncTimeoutMillis());
     }
 
     static boolean isReceiverStarted(ProbeResult replica) {

@@ -191,6 +191,7 @@ public final class ReparentPlanner {
             Map<HostPort, ServerStatus> statuses = servers.statuses();
             HostPort master = cluster.master().address();
             boolean isAsync = maxDataLossMillis > 0;
+            boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
             RegisteredCluster planned = cluster.withPolicy(FailoverPolicy.manual(noPromote));
             Map<HostPort, ProbeResult> view = Replicas.view(planned, topology.names(planned, statuses), statuses);
             // the policy outlasts every maintenance
@@ -216,7 +217,7 @@ public final class ReparentPlanner {
                 } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
                     problems.add(candidate.message() + (candidate.isIgnorable() ? FORCE : ""));
                 }
-                if (!isAsync && !status.supportsSemiSync() && !noPromote.contains(address)) {
+                if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
                     problems.add(address + " lacks the plugins for semi-synchronous replication");
                 }
                 String missing = servers.get(address).missingPrivileges(false);
@@ -231,8 +232,9 @@ public final class ReparentPlanner {
                 }
             }
             ServerStatus source = servers.get(master).last();
-            if (isAsync && source.isSemiSyncMaster()) {
-                problems.add(master + " uses semi-sync, which loses no data: use --max-data-loss none");
+            if (isAsync && source.fencingAcks() > 0) {
+                problems.add(master
+                        + " waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none");
             } else if (isAsync
                     && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
                 problems.add("no replica can be promoted");
@@ -266,7 +268,7 @@ public final class ReparentPlanner {
     private static void checkSemiSync(PreflightServers servers, HostPort master, int replicas, List<String> problems)
             throws ServerError, IOException {
         MySqlAdmin source = servers.get(master);
-        if (!source.last().isSemiSyncMaster()) {
+        if (source.last().fencingAcks() == 0) {
             problems.add("to accept data loss with asynchronous replication, add --max-data-loss 5s");
             return;
         }

@@ -372,6 +372,41 @@ class ReparentPlannerTest {
     }
 
     @Test
+    void when_the_semi_sync_timeout_is_ordinary_then_automatic_failover_needs_a_loss_limit_and_relies_on_no_ack() {
+        enableSemiSync();
+        List<String> problems = new ArrayList<>();
+        node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, problems);
+        assertThat(problems).singleElement().asString().endsWith("use --max-data-loss none");
+
+        one.variables.put("rpl_semi_sync_master_timeout", "10000");
+        assertThat(problems(List.of())).last().asString().endsWith("add --max-data-loss 5s");
+        assertThat(node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, new ArrayList<>()))
+                .isEqualTo(FailoverPolicy.asynchronous(5_000, List.of()));
+        assertThat(switchover(two).reparent()).satisfies(reparent -> {
+            assertThat(reparent.baseline().semiSync().timeoutMillis()).isEqualTo(10_000);
+            assertThat(reparent.semiSync().requiredAcks()).isZero();
+        });
+    }
+
+    @Test
+    void when_the_new_master_of_an_asynchronous_cluster_lacks_a_semi_sync_plugin_then_it_is_promoted_without() {
+        enableSemiSync();
+        databases.forEach(each -> each.variables.put("rpl_semi_sync_master_timeout", "10000"));
+        two.variables.keySet().removeIf(name -> name.startsWith("rpl_semi_sync_master"));
+        two.fault = sql -> sql.startsWith("set global rpl_semi_sync_master") ? "error: unknown variable" : null;
+        List<String> problems = new ArrayList<>();
+        node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, problems);
+        assertThat(problems).singleElement().asString().contains("lacks the plugins");
+
+        one.down();
+        Plan plan = failover(two, true);
+        assertThat(plan.problems()).singleElement().asString().contains("lacks the plugins");
+        plan.begin(node.masters, "orders", "me");
+
+        await().atMost(SOON).until(() -> !two.readOnly);
+    }
+
+    @Test
     void when_the_semi_sync_timeout_is_the_maximum_then_automatic_failover_can_be_enabled() {
         enableSemiSync();
         one.variables.put("rpl_semi_sync_master_timeout", "18446744073709551615");

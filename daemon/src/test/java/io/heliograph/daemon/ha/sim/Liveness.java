@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -22,6 +23,8 @@ import java.util.function.BooleanSupplier;
  * <ol>
  *   <li>L1 adds the time of a slow hook, of an election, and of the fallback of a new master without ACKs. A candidate with as many
  *       transactions as X will do.
+ *   <li>L1 and L2 add a longer failover delay, and L1 adds it again for a leader that has restarted. L1 also adds an ordinary semi-sync
+ *       timeout, for which the first commit of a new master without replicas waits.
  *   <li>L1 adds the receive lag of a slow semi-sync replica, which delays every commit of the new master (seed 151).
  *   <li>L1 is not checked while a statement whose response was lost is still timing out: the leader cannot use that server meanwhile.
  *       Nor is it checked in the ten seconds that readiness needs to notice a blocked applier.
@@ -72,6 +75,10 @@ final class Liveness {
                 .orElse(0);
     }
 
+    private long delayMillis() {
+        return sim.setup.timing.delayMillis() - FailoverPolicy.Timing.DEFAULT.delayMillis();
+    }
+
     private long hookMillis() {
         return sim.setup.hook == Setup.Hook.SLOW ? 12_000 : 0;
     }
@@ -95,9 +102,12 @@ final class Liveness {
         sim.trace("L1: " + ready);
         failMaster.run();
         BooleanSupplier isReplaced = () -> sim.master() != old && isServed();
-        boolean isReplacedInTime = sim.runUntil(isReplaced, FAILOVER_MILLIS + hookMillis())
-                || sim.runUntil(isReplaced, term == sim.log.term() ? 0 : ELECTION_MILLIS + hookMillis())
-                || (sim.master() != old && sim.runUntil(isReplaced, ACK_TIMEOUT_MILLIS + slowestAckMillis()));
+        boolean isReplacedInTime = sim.runUntil(isReplaced, FAILOVER_MILLIS + delayMillis() + hookMillis())
+                || sim.runUntil(isReplaced, term == sim.log.term() ? 0 : ELECTION_MILLIS + delayMillis() + hookMillis())
+                || (sim.master() != old
+                        && sim.runUntil(
+                                isReplaced,
+                                Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime) {
             sim.check(
                     ready.warnings().stream().anyMatch(warning -> warning.contains("cannot pass transactions on"))
@@ -117,7 +127,7 @@ final class Liveness {
      * @param repair ends all faults
      */
     void checkRecovery(Runnable repair) {
-        for (int commands = 0; !sim.runUntil(this::isServed, PATIENCE_MILLIS); commands++) {
+        for (int commands = 0; !sim.runUntil(this::isServed, PATIENCE_MILLIS + delayMillis()); commands++) {
             ClusterStatus status = sim.status();
             sim.check(status.condition() != Condition.NONE, "L2: no server accepts writes, and all is said to be well");
             sim.check(commands < MAX_COMMANDS, "L2: the commands do not give the cluster a master");
@@ -162,7 +172,9 @@ final class Liveness {
         if (!isServed() || cluster.isReparenting() || cluster.policy().isSuspended()) {
             return "the master accepts no writes, a reparent is running, or automatic failover is suspended";
         }
-        if (master.source() != null || (cluster.semiSync().requiredAcks() > 0 && !master.waitsForAcks())) {
+        if (master.source() != null
+                || ((cluster.semiSync().requiredAcks() > 0 || sim.setup.ackTimeoutMillis > 0)
+                        && !master.waitsForAcks())) {
             return "the master has a source, or does not wait for ACKs";
         }
         for (SimServer each : sim.servers.all()) {
@@ -170,6 +182,13 @@ final class Liveness {
                 return each + " is not a replica of " + master;
             }
             if (each != master
+                    && !each.isAcknowledging()
+                    && sim.setup.sendsAcks(each.index() + 1)
+                    && sim.setup.ackTimeoutMillis > 0) {
+                return each + " has not kept its semi-sync setting";
+            }
+            if (each != master
+                    && sim.setup.ackTimeoutMillis == 0
                     && each.isAcknowledging()
                             != cluster.policy().semiSync().servers().contains(each.address())
                     && cluster.policy().isAutomatic()) {

@@ -17,6 +17,9 @@ final class RandomHistory {
     /** Time for every node to probe every server, and for the leader to act on that. */
     private static final long STEADY_MILLIS = 12_000;
 
+    /** With this offset, the seeds that {@link ControllerSimulationTest} pins draw the default settings. */
+    private static final long SETTINGS_OFFSET = 1_000_260;
+
     private final SplittableRandom random;
     private final Simulation sim;
     private final Faults faults;
@@ -25,7 +28,7 @@ final class RandomHistory {
 
     RandomHistory(long seed) {
         random = new SplittableRandom(seed).split();
-        sim = new Simulation(seed, setup());
+        sim = new Simulation(seed, withSettings(setup(), new SplittableRandom(seed + SETTINGS_OFFSET)));
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
     }
@@ -68,6 +71,19 @@ final class RandomHistory {
         setup.truncatesOnRestart = oneIn(2);
         setup.blankAfter = oneIn(6) ? Duration.ofSeconds(3) : Duration.ZERO;
         return setup.hook(oneIn(3) ? Setup.Hook.values()[random.nextInt(Setup.Hook.values().length)] : Setup.Hook.NONE);
+    }
+
+    /** Every second cluster has other than the default settings. */
+    private static Setup withSettings(Setup setup, SplittableRandom random) {
+        if (random.nextInt() < 0) {
+            return setup;
+        }
+        if (setup.requiredAcks == 0 && random.nextInt(4) > 0) {
+            setup.ackTimeout(random.nextBoolean() ? 1_000 : 10_000);
+        }
+        return setup.timing(
+                List.of(1_400, 1_400, 6_000, 60_000).get(random.nextInt(4)),
+                List.of(0, 20_000, 3_600_000).get(random.nextInt(3)));
     }
 
     RandomHistory run() {

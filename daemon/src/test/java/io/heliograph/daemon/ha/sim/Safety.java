@@ -332,6 +332,8 @@ final class Safety {
                 && show.status() != null
                 && show.status().readiness() instanceof Readiness.Ready ready) {
             sim.check(
+                    sim.setup.requiredAcks > 0 || ready.worstCaseLossMillis() > 0, "S2: readiness promises zero loss");
+            sim.check(
                     sim.setup.requiredAcks > 0
                             || sim.setup.hook != Setup.Hook.NONE
                             || !ready.warnings().isEmpty(),

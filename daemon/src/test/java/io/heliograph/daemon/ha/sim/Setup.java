@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.FailoverPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,10 @@ final class Setup {
     final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
     int requiredAcks;
     long maxDataLossMillis;
+    /** The semi-sync timeout of an asynchronous cluster; 0 if it has no semi-sync. */
+    long ackTimeoutMillis;
+
+    FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
     boolean isAutomatic = true;
     boolean isSameDcOnly;
     boolean hasEvents;
@@ -56,6 +61,17 @@ final class Setup {
 
     Setup requiredAcks(int count) {
         requiredAcks = count;
+        return this;
+    }
+
+    /** Semi-sync with an ordinary timeout. The replicas have it in their configuration files. */
+    Setup ackTimeout(long millis) {
+        ackTimeoutMillis = millis;
+        return this;
+    }
+
+    Setup timing(long delayMillis, long cooldownMillis) {
+        timing = new FailoverPolicy.Timing(delayMillis, cooldownMillis);
         return this;
     }
 
@@ -103,7 +119,9 @@ final class Setup {
     }
 
     boolean sendsAcks(int server) {
-        return requiredAcks > 0 && !delayed.contains(server) && !intermediateMasters.containsKey(server);
+        return (requiredAcks > 0 || ackTimeoutMillis > 0)
+                && !delayed.contains(server)
+                && !intermediateMasters.containsKey(server);
     }
 
     @Override
@@ -112,6 +130,6 @@ final class Setup {
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", events " + hasEvents + ", truncates " + truncatesOnRestart + ", blank after " + blankAfter
-                + ", hook " + hook;
+                + ", hook " + hook + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
     }
 }

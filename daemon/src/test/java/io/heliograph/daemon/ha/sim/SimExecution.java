@@ -44,9 +44,11 @@ public final class SimExecution<T> {
             demote();
         } else if (operation instanceof Operation.Fence) {
             fence();
-        } else if (operation instanceof Operation.StopReceiver) {
+        } else if (operation instanceof Operation.StopReceiver stop) {
             add("stop replica io_thread", server::stopReceiver);
-            add("disable ACKs", () -> server.setSendsAcks(false));
+            if (!stop.keepsAcks()) {
+                add("disable ACKs", () -> server.setSendsAcks(false));
+            }
         } else if (operation instanceof Operation.StartApplier) {
             add("start replica sql_thread", () -> start(server::startApplier));
         } else if (operation instanceof Operation.Promote promote) {

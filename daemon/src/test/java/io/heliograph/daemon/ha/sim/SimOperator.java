@@ -86,11 +86,12 @@ final class SimOperator {
     private FailoverPolicy automatic() {
         Setup setup = sim.setup;
         List<HostPort> noPromote = addresses(setup.noPromote::contains);
-        return setup.requiredAcks == 0
+        FailoverPolicy policy = setup.requiredAcks == 0
                 ? FailoverPolicy.asynchronous(setup.maxDataLossMillis, noPromote)
                 : FailoverPolicy.lossless(
                         new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
                         noPromote);
+        return policy.withTiming(setup.timing);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {
@@ -312,9 +313,9 @@ final class SimOperator {
             each.changeSource(master);
             each.startReplication();
         }
-        if (isTidying && sim.setup.requiredAcks > 0 && !master.waitsForAcks()) {
+        if (isTidying && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
             sim.trace("the operator enables semi-sync on " + master);
-            master.setRequiredAcks(sim.setup.requiredAcks);
+            master.setRequiredAcks(Math.max(1, sim.setup.requiredAcks));
             master.setWaitsForAcks(true);
             hasRepaired = true;
         }

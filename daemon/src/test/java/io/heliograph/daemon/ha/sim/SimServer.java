@@ -124,6 +124,7 @@ public final class SimServer {
     private Receiver receiver = Receiver.STOPPED;
     private boolean isApplying;
     private boolean sendsAcks;
+    private boolean sendsAcksAtStart;
     private boolean isReceiverSemiSync;
     private int netTimeoutSeconds = 4;
     private long sourceRun;
@@ -536,6 +537,16 @@ public final class SimServer {
         settings = null;
     }
 
+    long ackTimeoutMillis() {
+        return ackTimeoutMillis;
+    }
+
+    /** Puts the timeout and the replica side of semi-sync into the configuration file. */
+    void configureSemiSync(long timeoutMillis, boolean isReplicaSideOn) {
+        setAckTimeout(timeoutMillis);
+        sendsAcksAtStart = isReplicaSideOn;
+    }
+
     /** Ignored by MariaDB, which always needs one ACK. */
     public void setRequiredAcks(int count) {
         requiredAcks = isMariaDb ? 1 : count;
@@ -711,7 +722,7 @@ public final class SimServer {
         requiredAcks = 1;
         sourceId = "";
         setWaitsForAcks(false);
-        setSendsAcks(false);
+        setSendsAcks(sendsAcksAtStart);
         startReplication();
     }
 

@@ -126,7 +126,13 @@ final class Simulation {
             db(i).changeSource(db(setup.intermediateMasters.getOrDefault(i, 1)));
             db(i).startReplication();
         }
-        servers.execute(db(1), new Operation.Promote(setup.requiredAcks, SimServers.DAY_MILLIS));
+        if (setup.ackTimeoutMillis > 0) {
+            servers.all()
+                    .forEach(each -> each.configureSemiSync(setup.ackTimeoutMillis, setup.sendsAcks(each.index() + 1)));
+            servers.execute(db(1), new Operation.Promote(1, setup.ackTimeoutMillis));
+        } else {
+            servers.execute(db(1), new Operation.Promote(setup.requiredAcks, SimServers.DAY_MILLIS));
+        }
         if (setup.hasEvents) {
             db(1).createEvent("shop.purge", true);
             db(1).createEvent("shop.off", false);

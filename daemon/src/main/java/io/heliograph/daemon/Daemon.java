@@ -15,6 +15,7 @@ import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.HttpApi;
@@ -176,7 +177,8 @@ public final class Daemon implements AutoCloseable {
                         logins::replication,
                         databases.interval(),
                         databases.blankAfter(),
-                        configuration.hooks().preFailover()),
+                        hookPrograms(configuration.hooks()),
+                        configuration.hooks().timeout()),
                 named,
                 cluster -> undelivered(delivery, cluster)));
         registerMetrics(node, topology, metrics);
@@ -199,6 +201,14 @@ public final class Daemon implements AutoCloseable {
                 configuration.raft().listen(),
                 configuration.node().dataDir());
         return new Daemon(node, server, parts);
+    }
+
+    private static Map<Hook, Path> hookPrograms(Configuration.Hooks hooks) {
+        Map<Hook, Path> programs = new EnumMap<>(Hook.class);
+        programs.compute(Hook.PRE_FAILOVER, (hook, none) -> hooks.preFailover());
+        programs.compute(Hook.PRE_PROMOTE, (hook, none) -> hooks.prePromote());
+        programs.compute(Hook.POST_PROMOTE, (hook, none) -> hooks.postPromote());
+        return programs;
     }
 
     /** Stores that do not have the newest keys of a cluster. */

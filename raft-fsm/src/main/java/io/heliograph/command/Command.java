@@ -152,7 +152,8 @@ public sealed interface Command {
 
     /**
      * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
-     * blanks the keys. An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
+     * blanks the keys, unless its timeline announces a hook, whose veto must change nothing: then {@link BlankMaster} follows.
+     * An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
      * the maintenance of either server.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes

@@ -52,12 +52,18 @@ public record Reparent(
         /** The nodes consider the old master dead. Applications may still reach it. */
         AUTOMATIC_FAILOVER(3),
         /** As {@link #MANUAL_FAILOVER}, but the operator accepts the loss of whatever the candidate lacks. */
-        FORCED_FAILOVER(4);
+        FORCED_FAILOVER(4),
+        /** As {@link #SWITCHOVER}, but the pre-failover hook cannot veto. */
+        FORCED_SWITCHOVER(5);
 
         private final int wireId;
 
         Kind(int wireId) {
             this.wireId = wireId;
+        }
+
+        public boolean isFailover() {
+            return this != SWITCHOVER && this != FORCED_SWITCHOVER;
         }
 
         int wireId() {
@@ -132,7 +138,7 @@ public record Reparent(
     }
 
     public boolean isFailover() {
-        return kind != Kind.SWITCHOVER;
+        return kind.isFailover();
     }
 
     /** Returns the semi-sync settings that a safety rule may rely on; {@link Baseline#semiSync} has those that follow the role. */

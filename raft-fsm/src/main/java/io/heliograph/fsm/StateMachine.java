@@ -356,7 +356,11 @@ public final class StateMachine {
     }
 
     private CommandResult blankMaster(ReplicatedState now, long index, BlankMaster command) {
-        return stillCurrent(now, command.alias(), command.revision())
+        return now.clusters()
+                .get(command.alias())
+                .filter(cluster -> cluster.monitoring().isPresent()
+                        && cluster.revision().value() == command.revision()
+                        && rejectDuringSwitchover(cluster).isEmpty())
                 .map(cluster -> blank(now, index, cluster, command.decidedAt()))
                 .orElse(withoutKeys(false));
     }
@@ -385,7 +389,7 @@ public final class StateMachine {
         Reparent reparent = command.reparent();
         boolean isAllowed =
                 switch (reparent.kind()) {
-                    case SWITCHOVER -> !known.get().isDemoting();
+                    case SWITCHOVER, FORCED_SWITCHOVER -> !known.get().isDemoting();
                     case MANUAL_FAILOVER, FORCED_FAILOVER -> true;
                     case AUTOMATIC_FAILOVER -> known.get().policy().isAutomatic()
                             && !known.get().isDemoting()
@@ -400,7 +404,8 @@ public final class StateMachine {
                 .withReparent(
                         reparent.begun(index, by, known.get().reparentOrNull()).with(List.of(started)));
         now.clusters().put(cluster);
-        return reparent.isFailover()
+        boolean mayBeVetoed = reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.HOOK);
+        return reparent.isFailover() && !mayBeVetoed
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }

@@ -578,4 +578,16 @@ class StateMachineReparentTest {
         m.done(m.configure("orders", null));
         assertThat(cluster().restrictions()).isEqualTo(FailoverRestrictions.NONE);
     }
+
+    @Test
+    void when_a_hook_may_veto_a_failover_then_the_keys_are_blanked_only_by_a_later_command() {
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(List.of(new Step(5, Step.Type.HOOK, "")));
+        m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
+        assertThat(m.machine.state().isBlank(cluster())).isFalse();
+
+        m.done(new Command.BlankMaster("orders", cluster().revision().value(), 6));
+
+        assertThat(m.machine.state().isBlank(cluster())).isTrue();
+        assertThat(cluster().isDemoting()).isTrue();
+    }
 }

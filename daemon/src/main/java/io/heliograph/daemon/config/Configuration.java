@@ -195,14 +195,20 @@ public record Configuration(
     }
 
     /**
-     * Hooks that the leader runs. Set the same on every node.
+     * Programs that the leader runs in each switchover and failover ([hooks.md](../how-to/hooks.md)). Set the same on every node.
      *
-     * @param preFailover Program that must succeed before each automatic failover, for example to fence the master
-     *     ([failover.md](../how-to/failover.md#pre-failover-hook)).
+     * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is forced.
+     * @param prePromote Runs after the old master is fenced. A failure rolls a switchover back, and blocks a failover.
+     * @param postPromote Runs after a master has become writable, also after a rollback. A failure is only recorded.
+     * @param timeout A hook that runs longer is killed, and has failed.
      */
-    public record Hooks(@Key @Nullable Path preFailover) {
+    public record Hooks(
+            @Key @Nullable Path preFailover,
+            @Key @Nullable Path prePromote,
+            @Key @Nullable Path postPromote,
+            @Key(fallback = "30s", range = "1s to 600s") Duration timeout) {
         /** No hooks. */
-        public static final Hooks NONE = new Hooks(null);
+        public static final Hooks NONE = new Hooks(null, null, null, Duration.ofSeconds(30));
     }
 
     /** Payload format of a webhook. */

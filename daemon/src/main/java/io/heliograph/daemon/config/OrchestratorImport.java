@@ -434,6 +434,9 @@ public final class OrchestratorImport {
                 key,
                 "set this in orchestrator's configuration, and remove ConsulAddress and ZkAddress there: \"" + key
                         + "\": " + processes);
+        if (processes.size() > 1) {
+            note(key, "once Heliograph runs the failovers: " + COUNTERPARTS.get(key));
+        }
     }
 
     private void noteOtherKeys() {
@@ -454,8 +457,10 @@ public final class OrchestratorImport {
                 source.problem(0, key, "should be written " + similar.get());
             } else if (similar.isEmpty()) {
                 String counterpart = COUNTERPARTS.get(key);
-                boolean isSet = !old.path(key).asText("set").matches("|false|0|null")
-                        && !(old.path(key).isContainerNode() && old.path(key).isEmpty());
+                JsonNode value = old.path(key);
+                boolean isSet = value.isContainerNode()
+                        ? !value.isEmpty()
+                        : !value.asText().matches("|false|0|null");
                 if (counterpart != null && isSet) {
                     note(key, counterpart);
                 }

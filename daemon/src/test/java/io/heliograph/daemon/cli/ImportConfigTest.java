@@ -123,6 +123,18 @@ class ImportConfigTest {
         assertThat(run(json).out()).containsSubsequence("heliograph-publish", "notify everybody");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "PreFailoverProcesses, pre-failover",
+        "PreGracefulTakeoverProcesses, pre-failover",
+        "PostMasterFailoverProcesses, post-promote",
+        "PostFailoverProcesses, post-promote",
+        "PostGracefulTakeoverProcesses, post-promote"
+    })
+    void when_orchestrator_has_a_hook_then_a_note_names_its_counterpart(String key, String hook) throws Exception {
+        assertThat(run("{\"" + key + "\": [\"move-address\"]}").out()).containsPattern(key + ": .*hooks." + hook);
+    }
+
     @Test
     void when_the_configuration_is_printed_then_no_file_is_written() throws Exception {
         Run run = run(EVERYTHING);

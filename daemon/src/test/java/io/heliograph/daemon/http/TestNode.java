@@ -146,7 +146,8 @@ public final class TestNode implements AutoCloseable {
                         alias -> new ReplicationLogin("repl", "secret"),
                         Duration.ofSeconds(1),
                         Duration.ZERO,
-                        null),
+                        Map.of(),
+                        Duration.ZERO),
                 new NamedServers(state.machine()::state),
                 cluster -> List.of());
         HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, tokens);

@@ -21,6 +21,7 @@ public final class GroupBuilder {
     private boolean relays;
     private Map<String, String> environment = Map.of();
     private Map<String, Object> topology = Map.of();
+    private Map<String, Object> hooks = Map.of();
     private @Nullable Certificates certificates;
     private @Nullable TestCredentials credentials;
     private boolean withoutTls;
@@ -64,6 +65,12 @@ public final class GroupBuilder {
     /** Sets the section {@code topology} of every node. */
     public GroupBuilder topology(Map<String, Object> section) {
         topology = section;
+        return this;
+    }
+
+    /** Sets the section {@code hooks} of every node. */
+    public GroupBuilder hooks(Map<String, Object> section) {
+        hooks = section;
         return this;
     }
 
@@ -186,6 +193,7 @@ public final class GroupBuilder {
             configuration.put("kv", Map.of("entry-prefixes", "/"));
         }
         configuration.put("topology", topology);
+        configuration.put("hooks", hooks);
         configuration.put("snapshot", Map.of("after-failover", snapshotAfterFailover.toMillis() + "ms"));
         return configuration;
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.GroupBuilder;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
@@ -31,23 +32,27 @@ abstract class ReparentFixture {
     static final Duration SOON = Patience.seconds(30);
 
     @RegisterExtension
-    static final SharedGroup NODES = new SharedGroup(() -> HeliographGroup.builder()
-            .snapshotAfterFailover(Duration.ofMillis(500))
-            .topology(Map.of(
-                    "interval",
-                    "1s",
-                    "mysql",
-                    MariaDbReplicas.login(MariaDbReplicas.MONITOR),
-                    "clusters",
-                    Map.of("orders", Map.of("admin", MariaDbReplicas.login(MariaDbReplicas.ADMIN))),
-                    "replication",
-                    MariaDbReplicas.replicationLogin())));
+    static final SharedGroup NODES = new SharedGroup(ReparentFixture::nodes);
 
     @TempDir
     Path directory;
 
     MariaDbReplicas databases;
     HeliographGroup group;
+
+    static GroupBuilder nodes() {
+        return HeliographGroup.builder()
+                .snapshotAfterFailover(Duration.ofMillis(500))
+                .topology(Map.of(
+                        "interval",
+                        "1s",
+                        "mysql",
+                        MariaDbReplicas.login(MariaDbReplicas.MONITOR),
+                        "clusters",
+                        Map.of("orders", Map.of("admin", MariaDbReplicas.login(MariaDbReplicas.ADMIN))),
+                        "replication",
+                        MariaDbReplicas.replicationLogin()));
+    }
 
     @BeforeEach
     void start() throws Exception {

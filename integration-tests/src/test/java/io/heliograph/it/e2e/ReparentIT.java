@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.Documentation;
@@ -12,6 +13,7 @@ import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,64 @@ class ReparentIT extends ReparentFixture {
                 await("all rows on " + i).atMost(SOON).untilAsserted(() -> assertThat(application.missingOn(server - 1))
                         .isEmpty());
             }
+        }
+    }
+
+    /** A group of one node stands in for the shared one, which has no hooks. */
+    @Test
+    void when_hooks_fail_then_the_shown_commands_complete_a_switchover_and_a_failover() throws Exception {
+        Path hook = Files.writeString(
+                directory.resolve("hook"),
+                """
+                #!/bin/sh
+                cd "$(dirname "$0")"
+                echo $HELIOGRAPH_KIND $HELIOGRAPH_HOOK $HELIOGRAPH_NEW_MASTER_HOST:$HELIOGRAPH_NEW_MASTER_PORT >> runs
+                if [ $HELIOGRAPH_HOOK = "$(cat failing)" ]; then echo the router is down; exit 1; fi
+                """);
+        assertThat(hook.toFile().setExecutable(true)).isTrue();
+        String path = hook.toString();
+        group.awaitLeader().delete("/v1/clusters/orders").orThrow();
+        try (HeliographGroup single = nodes().nodes("n1")
+                .hooks(Map.of("pre-failover", path, "pre-promote", path, "post-promote", path))
+                .start()) {
+            group = single;
+            single.awaitNewestFormats();
+            HeliographNode node = single.awaitLeader();
+            node.put("/v1/clusters/orders", Map.of("master", address(1), "servers", addresses()))
+                    .orThrow();
+
+            Files.writeString(directory.resolve("failing"), "pre-failover");
+            String veto = switchover(Map.of("candidate", address(2)))
+                    .body()
+                    .path("detail")
+                    .asText();
+            assertThat(veto).contains("the pre-failover hook failed: exit code 1: the router is down");
+            await().atMost(SOON).until(() -> topology().toString().contains("post-promote succeeded"));
+            runInShell(veto.substring(veto.indexOf("heliograph switchover")));
+            awaitReparentDone(node);
+
+            Files.writeString(directory.resolve("failing"), "pre-promote");
+            databases.server(2).stop();
+            Thread failover = new Thread(() -> failover(Map.of("candidate", address(3))));
+            failover.start();
+            await().atMost(SOON).until(() -> topology().path("command").asText().endsWith("--force"));
+            assertThat(query(3, "select @@read_only + 0")).isEqualTo("1");
+            runInShell(topology().path("command").asText() + " --yes");
+            failover.join();
+            assertThat(query(3, "select @@read_only + 0")).isEqualTo("0");
+
+            await().atMost(SOON).untilAsserted(() -> assertThat(Files.readAllLines(directory.resolve("runs")).stream()
+                            .distinct())
+                    .containsExactly(
+                            "switchover pre-failover " + address(2),
+                            "switchover post-promote " + address(1),
+                            "switchover pre-promote " + address(2),
+                            "switchover post-promote " + address(2),
+                            "manual-failover pre-failover " + address(3),
+                            "manual-failover pre-promote " + address(3),
+                            "forced-failover pre-failover " + address(3),
+                            "forced-failover pre-promote " + address(3),
+                            "forced-failover post-promote " + address(3)));
         }
     }
 

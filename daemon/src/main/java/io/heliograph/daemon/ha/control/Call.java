@@ -2,14 +2,17 @@ package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Something that the controller asks its environment to do. Every call completes exactly once, with {@link Event.Completed}, also after a
@@ -54,6 +57,17 @@ public sealed interface Call<R> {
     /** Sends {@link Query.Fence} to all responsive nodes, this one included. Returns one step that is pending; empty if none is. */
     record FencePeers(String alias, long reparentId) implements Call<String> {}
 
-    /** Runs {@code hooks.pre-failover}. Returns why it vetoes the failover; empty if it succeeded. */
-    record RunHook(String alias, HostPort master) implements Call<String> {}
+    /**
+     * Runs a hook. Returns why it failed, in one line; empty if it succeeded.
+     *
+     * @param newMaster null if a failover has no candidate yet
+     */
+    record RunHook(
+            String alias,
+            Hook hook,
+            long reparentId,
+            Reparent.Kind kind,
+            HostPort oldMaster,
+            @Nullable HostPort newMaster)
+            implements Call<String> {}
 }

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -21,6 +22,7 @@ import io.heliograph.daemon.ha.rules.Assessment;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Evidence;
+import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Reconcile;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Round;
@@ -50,8 +52,6 @@ final class ClusterController {
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
     /** When an intermediate master has been unreachable this long, its replicas are repointed to the master. */
     private static final Duration ORPHAN_DELAY = Duration.ofSeconds(10);
-    /** The result of the pre-failover hook is reused for this long; then the hook runs again. */
-    private static final Duration HOOK_TTL = Duration.ofSeconds(30);
 
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
     /** An older list of disabled events is not trusted; the failover delay is added. */
@@ -74,10 +74,6 @@ final class ClusterController {
         private final Evidence evidence;
         private final Streak deadStreak = new Streak();
         private @Nullable Sample<List<Report>> lastRound;
-        /** Why the hook vetoes a failover; empty if it succeeded. */
-        private @Nullable Sample<String> hookResult;
-
-        private boolean isHookRunning;
         /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
         private @Nullable Sample<Set<String>> disabledEvents;
 
@@ -94,7 +90,8 @@ final class ClusterController {
     private final String alias;
     private final Context context;
     private final Probes probes;
-    private final boolean hasHook;
+    private final Set<Hook> hooks;
+    private final HookSlot hookSlot;
     private final AdminLoop loop;
     private final PeerFence peerFence;
 
@@ -108,7 +105,8 @@ final class ClusterController {
         this.alias = alias;
         this.context = context;
         this.probes = probes;
-        this.hasHook = settings.hasPreFailoverHook();
+        this.hooks = settings.hooks();
+        this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, () -> aliases().keySet(), this::decide);
         this.peerFence = new PeerFence(alias, context, probes);
     }
@@ -161,6 +159,7 @@ final class ClusterController {
         if (cluster == null) {
             return;
         }
+        hookSlot.killIfObsolete();
         if (loop.isRunning() && !Objects.equals(before, guard)) {
             loop.hurry();
         }
@@ -192,6 +191,7 @@ final class ClusterController {
     /** The cluster is no longer monitored, or this node no longer leads in the same term. */
     void close() {
         loop.stop();
+        hookSlot.killIfObsolete();
         execution = null;
     }
 
@@ -250,6 +250,8 @@ final class ClusterController {
                             statuses.with(view),
                             current.attempt(),
                             DataLoss.of(evidence(cluster, ownView(cluster))),
+                            context.state(),
+                            tenure(cluster).deadStreak.holds(),
                             context.now()),
                     repairs);
         } else {
@@ -341,40 +343,24 @@ final class ClusterController {
                 .orElse(null);
     }
 
-    /** Runs the pre-failover hook first, unless the master is only made writable again. The hook blocks neither this nor another cluster. */
+    /** If any node has a pre-failover hook, the failover of a dead master needs it under every leader. */
     private void begin(RegisteredCluster cluster, Reparent failover, boolean isMasterDead) {
-        Tenure current = tenure(cluster);
-        Reparent begun = failover;
-        if (hasHook && isMasterDead) {
-            if (!isFresh(current.hookResult, HOOK_TTL)) {
-                runHook(current);
-                loop.sleep(RETRY_INTERVAL);
-                return;
-            }
-            begun = failover.with(
-                    List.of(new Step(context.now().millis(), Step.Type.HOOK, "the pre-failover hook succeeded")));
-        }
+        Sample<List<Report>> round = tenure(cluster).lastRound;
+        boolean hasHook = hooks.contains(Hook.PRE_FAILOVER)
+                || (round != null && round.value().stream().anyMatch(Report::hasPreFailoverHook));
+        Reparent begun = hasHook && isMasterDead
+                ? failover.with(List.of(new Step(context.now().millis(), Step.Type.HOOK, Hooks.PRE_FAILOVER_REQUIRED)))
+                : failover;
         Command command = new Command.BeginReparent(
                 alias, cluster.revision().value(), begun, context.now().millis());
         loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
-    }
-
-    private void runHook(Tenure current) {
-        if (!current.isHookRunning) {
-            current.isHookRunning = true;
-            context.call(new Call.RunHook(alias, current.master), result -> {
-                current.isHookRunning = false;
-                current.hookResult = result;
-                loop.hurry();
-            });
-        }
     }
 
     private Execution execution(RegisteredCluster cluster) {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         Execution current = execution;
         if (current == null || current.attempt().id() != reparent.id()) {
-            current = new Execution(context, loop, cluster);
+            current = new Execution(context, loop, hookSlot, hooks, cluster);
             execution = current;
             Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
             Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
@@ -435,7 +421,7 @@ final class ClusterController {
                 evidence(cluster, view),
                 context.state().pausedUntil(cluster),
                 context.now().millis(),
-                hasHook,
+                hooks.contains(Hook.PRE_FAILOVER),
                 hasLostSemiSync);
     }
 
@@ -453,8 +439,6 @@ final class ClusterController {
         List<MasterEvidence> all = round.value().stream()
                 .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
                 .map(each -> each.olderBy(age))
-                // only the leader runs the hook, and it knows the latest result
-                .map(each -> context.isLeader() ? each.withHookVeto(own.hookVeto()) : each)
                 .toList();
         return all.isEmpty() ? List.of(own) : all;
     }
@@ -464,22 +448,7 @@ final class ClusterController {
         ProbeResult master = probes.report(alias).get(current.master);
         return current.evidence.asOf(
                 context.moment(),
-                master == null ? ServerHistory.NEVER : master.history().sentMillis(),
-                hookVeto(current));
-    }
-
-    private String hookVeto(Tenure current) {
-        Sample<List<Report>> round = current.lastRound;
-        if (!hasHook
-                && context.isLeader()
-                && round != null
-                && round.value().stream().anyMatch(Report::hasPreFailoverHook)) {
-            return "hooks.pre-failover is set on another node, but not on the leader";
-        }
-        Sample<String> result = current.hookResult;
-        return result != null && context.isLeader() && current.deadStreak.holds() && isFresh(result, HOOK_TTL)
-                ? result.value()
-                : "";
+                master == null ? ServerHistory.NEVER : master.history().sentMillis());
     }
 
     private void refreshEvents(RegisteredCluster cluster) {

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
@@ -59,13 +60,14 @@ public final class Controller {
      * @param kinds the types of database that this node has a login for
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
+     * @param hooks those that are configured on this node
      * @param isSameHost whether a host name refers to a server; must not block
      */
     public record Settings(
             Set<Monitoring.Kind> kinds,
             Duration replicaInterval,
             Duration blankAfter,
-            boolean hasPreFailoverHook,
+            Set<Hook> hooks,
             BiPredicate<HostPort, String> isSameHost) {}
 
     /** A monitored cluster. */

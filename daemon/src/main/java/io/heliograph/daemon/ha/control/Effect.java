@@ -35,4 +35,7 @@ public sealed interface Effect {
     record TransferLeadership() implements Effect {}
 
     record Log(Level level, String message) implements Effect {}
+
+    /** Kills the cluster's running hook. Its {@link Call.RunHook} still completes. */
+    record KillHook(String alias) implements Effect {}
 }

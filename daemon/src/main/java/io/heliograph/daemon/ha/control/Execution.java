@@ -7,6 +7,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Sample;
@@ -26,6 +27,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +48,7 @@ final class Execution {
 
     private final Context context;
     private final AdminLoop loop;
+    private final HookSlot hookSlot;
     private final Attempt attempt;
     private final String alias;
     private final String title;
@@ -59,11 +62,12 @@ final class Execution {
     private boolean hasRecordedBlocker;
     private @Nullable Moment promotedAt;
 
-    Execution(Context context, AdminLoop loop, RegisteredCluster cluster) {
+    Execution(Context context, AdminLoop loop, HookSlot hookSlot, Set<Hook> hooks, RegisteredCluster cluster) {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         this.context = context;
         this.loop = loop;
-        this.attempt = new Attempt(reparent.id(), context.moment());
+        this.hookSlot = hookSlot;
+        this.attempt = new Attempt(reparent.id(), context.moment(), hooks);
         this.alias = cluster.alias();
         this.title = (reparent.isFailover() ? "Failover of " : "Switchover of ") + alias;
         context.log(
@@ -114,6 +118,13 @@ final class Execution {
                         "too few replicas send ACKs: automatic failover is suspended, and the master falls back to asynchronous replication");
                 loop.await(new Call.Commit(new Command.SuspendFailover(alias)), done -> {}, POLL_INTERVAL);
                 return;
+            } else if (action instanceof Action.BlankKeys) {
+                Command blank = new Command.BlankMaster(
+                        alias, cluster.revision().value(), context.now().millis());
+                loop.await(new Call.Commit(blank), done -> {}, Duration.ZERO);
+                return;
+            } else if (action instanceof Action.RunHook run) {
+                runHook(cluster, reparent, run);
             } else if (action instanceof Action.ReadDisabledEvents) {
                 context.call(
                         new Call.ReadDisabledEvents(reparent.from()),
@@ -121,12 +132,31 @@ final class Execution {
             }
         }
         if (!attempt.newlyFenced(reparent).isEmpty()
-                || (!steps.isEmpty() && (hasRecordedBlocker || reparent.phase() == Reparent.Phase.REPOINTING))) {
+                || (!steps.isEmpty()
+                        && (hasRecordedBlocker || hasHookStep() || reparent.phase() == Reparent.Phase.REPOINTING))) {
             recordSteps(reparent);
         }
         boolean isProgress = runs.stream().anyMatch(run -> !run.operation().equals(lastOperations.get(run.server())));
         runs.forEach(run -> lastOperations.put(run.server(), run.operation()));
         loop.act(cluster, runs, this::completed, () -> isProgress ? Duration.ZERO : pause(reparent, runs));
+    }
+
+    private void runHook(RegisteredCluster cluster, Reparent reparent, Action.RunHook run) {
+        hookSlot.offer(
+                new Call.RunHook(alias, run.hook(), reparent.id(), reparent.kind(), reparent.from(), run.newMaster()),
+                Guard.of(context.leaderTerm(), cluster),
+                failure -> {
+                    attempt.hooks().completed(run, failure).ifPresent(text -> {
+                        steps.add(new Step(context.now().millis(), Step.Type.HOOK, text));
+                        context.log(failure.value().isEmpty() ? Level.INFO : Level.WARN, title + ", hook: " + text);
+                        blocker = ""; // the nodes show a blocker only while it is the last step
+                    });
+                    loop.hurry();
+                });
+    }
+
+    private boolean hasHookStep() {
+        return steps.stream().anyMatch(step -> step.type() == Step.Type.HOOK);
     }
 
     private Duration pause(Reparent reparent, List<Action.Run> repeated) {
@@ -136,7 +166,8 @@ final class Execution {
                     ? LONGEST_INTERVAL.dividedBy(5)
                     : LONGEST_INTERVAL;
         }
-        if (repeated.stream().anyMatch(run -> !(run.operation() instanceof Operation.FindCommittingClient))) {
+        if (attempt.isWaitingForHook()
+                || repeated.stream().anyMatch(run -> !(run.operation() instanceof Operation.FindCommittingClient))) {
             return RETRY_INTERVAL;
         }
         return Stream.of(POLL_INTERVAL, elapsed.dividedBy(100), RETRY_INTERVAL)

@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -121,7 +122,7 @@ final class ProbeScheduler implements ClusterController.Probes {
      *
      * @param isOwn whether the tool has called this node, which tells the others
      */
-    private record Hook(Moment at, HostPort master, boolean isOwn) {}
+    private record ReportedPromotion(Moment at, HostPort master, boolean isOwn) {}
 
     /** What this node knows of a cluster. */
     private final class Cluster {
@@ -142,7 +143,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
         private long cachedVersion;
-        private @Nullable Hook hook;
+        private @Nullable ReportedPromotion hook;
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
@@ -162,7 +163,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
 
         @Nullable
-        Hook validHook() {
+        ReportedPromotion validHook() {
             return hook != null && context.isWithin(Controller.HOOK_VALIDITY, hook.at()) ? hook : null;
         }
     }
@@ -469,9 +470,9 @@ final class ProbeScheduler implements ClusterController.Probes {
             return false;
         }
         expedite(alias);
-        Hook known = cluster.validHook();
+        ReportedPromotion known = cluster.validHook();
         if (known == null || isOwn || !known.isOwn()) {
-            cluster.hook = new Hook(context.moment(), master, isOwn);
+            cluster.hook = new ReportedPromotion(context.moment(), master, isOwn);
         }
         return true;
     }
@@ -489,7 +490,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             if (isDifferent(alias, cluster)) {
                 differences.add(alias);
             }
-            Hook hook = cluster.validHook();
+            ReportedPromotion hook = cluster.validHook();
             if (hook != null && hook.isOwn()) {
                 context.runFor(alias, () -> named.put(alias, canonical(alias, hook.master())));
             }
@@ -498,7 +499,13 @@ final class ProbeScheduler implements ClusterController.Probes {
             }
         });
         return new Report(
-                settings.kinds(), differences, changed, named, results, deadMasters, settings.hasPreFailoverHook());
+                settings.kinds(),
+                differences,
+                changed,
+                named,
+                results,
+                deadMasters,
+                settings.hooks().contains(Hook.PRE_FAILOVER));
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

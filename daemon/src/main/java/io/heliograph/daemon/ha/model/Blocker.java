@@ -54,7 +54,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         PAUSED(false),
         COOLDOWN(false),
         SUSPENDED(false),
-        HOOK_VETO(false),
+        HOOK_VETO(true),
         ASYNCHRONOUS(false),
         SPLIT_BRAIN(false),
         /** A running switchover or failover waits for a server. */

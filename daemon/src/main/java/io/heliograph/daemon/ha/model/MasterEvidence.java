@@ -11,19 +11,13 @@ import java.util.List;
  * @param aliveMillis its last sign of life, an error included; {@link ServerHistory#NEVER} for none
  * @param silentMillis when the first probe after that sign of life was sent
  * @param downBefore replicas that were already unreachable while the master still responded
- * @param hookVeto why this node's pre-failover hook blocks the failover; empty if it does not
  */
-public record MasterEvidence(
-        List<Position> positions, long aliveMillis, long silentMillis, List<HostPort> downBefore, String hookVeto) {
+public record MasterEvidence(List<Position> positions, long aliveMillis, long silentMillis, List<HostPort> downBefore) {
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
      */
     public record Position(long ageMillis, GtidSet gtids) {}
-
-    public MasterEvidence withHookVeto(String veto) {
-        return new MasterEvidence(positions, aliveMillis, silentMillis, downBefore, veto);
-    }
 
     /** Adds the time that has passed since the node computed the ages. */
     public MasterEvidence olderBy(long millis) {
@@ -33,7 +27,6 @@ public record MasterEvidence(
                         .toList(),
                 aliveMillis + millis,
                 silentMillis + millis,
-                downBefore,
-                hookVeto);
+                downBefore);
     }
 }

@@ -4,8 +4,10 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** What the leader does next. The actions of one round run in parallel. */
 public sealed interface Action {
@@ -27,6 +29,16 @@ public sealed interface Action {
 
     /** Reads the scheduled events that the operator had disabled on the old master. */
     record ReadDisabledEvents() implements Action {}
+
+    /**
+     * Starts a hook, unless one is running. The rules repeat this action until the hook has ended.
+     *
+     * @param newMaster null if a failover has no candidate yet
+     */
+    record RunHook(Hook hook, @Nullable HostPort newMaster) implements Action {}
+
+    /** Empties the keys, which a failover postpones while a hook may veto it. */
+    record BlankKeys() implements Action {}
 
     record SuspendFailover() implements Action {}
 

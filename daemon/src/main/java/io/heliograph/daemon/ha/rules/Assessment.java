@@ -54,11 +54,6 @@ public record Assessment(
             blockers.add(tooMuchLoss(eligible));
         }
         (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
-        evidence.stream()
-                .map(MasterEvidence::hookVeto)
-                .filter(veto -> !veto.isEmpty())
-                .findFirst()
-                .ifPresent(veto -> blockers.add(new Blocker(Blocker.Kind.HOOK_VETO, null, veto, manualFailover())));
         if (!blockers.isEmpty()) {
             // no blocker may hide this: the operator is about to stop the server
             replicas()
@@ -115,16 +110,20 @@ public record Assessment(
                             ? "heliograph cluster configure " + alias + " --auto-failover"
                             : Replicas.force(cluster)));
         }
-        if (pausedUntil > millis) {
-            boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
-            blockers.add(new Blocker(
-                    Blocker.Kind.PAUSED,
-                    null,
-                    "automatic failover is paused " + Blocker.until(pausedUntil),
-                    "heliograph resume" + (isOwn ? " " + alias : "")));
-        }
+        pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
         blockers.addAll(protectionOfMaster(cluster, millis));
         return blockers;
+    }
+
+    static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+        boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
+        return pausedUntil <= millis
+                ? Optional.empty()
+                : Optional.of(new Blocker(
+                        Blocker.Kind.PAUSED,
+                        null,
+                        "automatic failover is paused " + Blocker.until(pausedUntil),
+                        "heliograph resume" + (isOwn ? " " + cluster.alias() : "")));
     }
 
     /** Why an automatic failover must not replace the master, even if it has begun. */
@@ -382,10 +381,6 @@ public record Assessment(
 
     private static String stoppingBlocksWrites(HostPort server) {
         return "stopping " + server + " will block writes: too few other replicas send semi-sync ACKs";
-    }
-
-    private String manualFailover() {
-        return "heliograph failover " + cluster.alias();
     }
 
     private HostPort master() {

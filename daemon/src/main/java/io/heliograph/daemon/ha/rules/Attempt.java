@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
@@ -68,16 +69,26 @@ public final class Attempt {
     boolean hasEnabledEvents;
 
     private final long id;
-    private final Moment started;
+    private final Hooks hooks;
     private final Map<HostPort, String> errors = new HashMap<>();
     /** For each server, the first sample with its current GTID set. */
     private final Map<HostPort, Sample<GtidSet>> applied = new HashMap<>();
 
     private String lastWait = "timed out";
 
-    public Attempt(long id, Moment started) {
+    /** Moves forward by each wait for a hook. */
+    private Moment started;
+    /** The start of the last round, if that waited for a hook. */
+    private @Nullable Moment clockStopped;
+
+    public Attempt(long id, Moment started, Set<Hook> configuredHooks) {
         this.id = id;
         this.started = started;
+        this.hooks = new Hooks(configuredHooks);
+    }
+
+    public Hooks hooks() {
+        return hooks;
     }
 
     public long id() {
@@ -89,9 +100,25 @@ public final class Attempt {
         return fenced.stream().filter(reparent.unfenced()::containsKey).toList();
     }
 
-    /** Time since this leader began or resumed the reparent. */
+    /** Time since this leader began or resumed the reparent, without the waits for hooks, which have their own timeout. */
     public Duration elapsed(Moment now) {
         return now.since(started);
+    }
+
+    /** The time until the next round does not count as {@link #elapsed}. */
+    void stopClock(Moment now) {
+        clockStopped = now;
+    }
+
+    void resumeClock(Moment now) {
+        if (clockStopped != null) {
+            started = started.plus(now.since(clockStopped));
+            clockStopped = null;
+        }
+    }
+
+    public boolean isWaitingForHook() {
+        return clockStopped != null;
     }
 
     public void completed(Action.Run run, Outcome<?> outcome) {

@@ -132,7 +132,7 @@ public final class Evidence {
     /**
      * @param sentMillis when a replica last received from the master although this node could not reach it; see {@link ServerHistory}
      */
-    public MasterEvidence asOf(Moment now, long sentMillis, String hookVeto) {
+    public MasterEvidence asOf(Moment now, long sentMillis) {
         Moment lastAlive = alive;
         return new MasterEvidence(
                 positions.stream()
@@ -149,8 +149,7 @@ public final class Evidence {
                         .filter(each -> lastAlive != null
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE)))
                         .map(Map.Entry::getKey)
-                        .toList(),
-                hookVeto);
+                        .toList());
     }
 
     /** Whether the master's commits did not wait for enough ACKs in its last probe. */

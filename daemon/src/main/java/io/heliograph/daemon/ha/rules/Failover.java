@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -69,14 +70,18 @@ final class Failover {
     List<Action> next() {
         return Round.firstOf(
                 this::checkForRival,
+                // a master that is back may stay, and then the hook must not fence it
+                () -> members.contains(master) ? List.of() : runPreFailoverHook(),
                 this::fenceReachableMaster,
                 this::stopReceivers,
                 this::keepReturnedMaster,
                 this::checkMayReplaceMaster,
+                this::runPreFailoverHook,
                 this::confirmNoWriteIsElsewhere,
                 this::catchUpFromDonor,
                 this::drainCandidate,
                 this::fenceIsolatedMaster,
+                this::runPrePromoteHook,
                 this::publishCandidate);
     }
 
@@ -87,6 +92,31 @@ final class Failover {
                 ? List.of()
                 : Replicas.rival(cluster, round.view(), server -> false).<Action>map(Action.Wait::new).stream()
                         .toList();
+    }
+
+    private List<Action> runPreFailoverHook() {
+        HostPort provisional =
+                chosen != null ? chosen : ranking.best(candidates).orElse(null);
+        List<Action> hook =
+                round.attempt().hooks().preFailover(round, reparent.to().equals(master) ? provisional : reparent.to());
+        if (hook.isEmpty()) {
+            return round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys());
+        }
+        return isAutomatic() ? Round.firstOf(this::checkStillDue, this::checkMayReplaceMaster, () -> hook) : hook;
+    }
+
+    /** The hook may power the master off, and a veto can outlast the reasons for an automatic failover. */
+    private List<Action> checkStillDue() {
+        return Assessment.pause(
+                        cluster, round.state().pausedUntil(cluster), round.now().millis())
+                .map(pause -> List.<Action>of(new Action.Wait(pause)))
+                .orElse(
+                        round.isMasterDead() || round.isReachable(master)
+                                ? List.of()
+                                : Round.await(
+                                        master,
+                                        "no longer counts as dead, but the leader cannot query it",
+                                        "heliograph abort " + cluster.alias()));
     }
 
     /** For a master that the operator replaces although it responds, for example because its commits hang. */
@@ -249,6 +279,20 @@ final class Failover {
         return !isAutomatic() || !mayLoseData() || isOver ? List.of() : List.of(new Action.FenceThroughPeers());
     }
 
+    /** Without the hook, a master that has returned writable, but lacks transactions, is fenced only after the publication. */
+    private List<Action> runPrePromoteHook() {
+        Attempt attempt = round.attempt();
+        if (attempt.hooks().isConfigured(Hook.PRE_PROMOTE)
+                && attempt.errorOf(master).isEmpty()) {
+            if (master.equals(attempt.beingFenced) && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
+                return await(master, "is being fenced");
+            } else if (round.isReachable(master) && round.at(master).writable()) {
+                return Round.run(master, new Operation.Fence());
+            }
+        }
+        return attempt.hooks().prePromote(round, Objects.requireNonNull(chosen));
+    }
+
     private List<Action> publishCandidate() {
         HostPort candidate = Objects.requireNonNull(chosen);
         String pending = round.attempt().pendingFence;
@@ -302,10 +346,13 @@ final class Failover {
     }
 
     private boolean isWithinLossLimit(HostPort server) {
-        return round.at(server)
-                .server()
-                .retrieved()
-                .contains(GtidSet.parse(reparent.baseline().minimumGtids()));
+        GtidSet received = round.at(server).server().retrieved();
+        // during a veto, the nodes may have seen the master write on
+        Optional<GtidSet> newer = isAutomatic() && mayLoseData()
+                ? round.loss().minimum(cluster.policy().maxDataLossMillis())
+                : Optional.empty();
+        return received.contains(GtidSet.parse(reparent.baseline().minimumGtids()))
+                && received.contains(newer.orElse(GtidSet.NONE));
     }
 
     /** A forced failover accepts the errant transactions of the candidate that the operator names. */

@@ -37,7 +37,11 @@ public final class Preflight {
     public record Request(@Nullable HostPort candidate, Reparent.Kind kind, Set<Kind> ignored, String reason) {
 
         public static Request switchover(@Nullable HostPort candidate, Set<Kind> ignored, String reason) {
-            return new Request(candidate, Reparent.Kind.SWITCHOVER, ignored, reason);
+            return new Request(
+                    candidate,
+                    ignored.contains(Kind.HOOK_VETO) ? Reparent.Kind.FORCED_SWITCHOVER : Reparent.Kind.SWITCHOVER,
+                    ignored,
+                    reason);
         }
 
         /** The operator declares the master dead. A forced failover has only the blockers that make it impossible. */
@@ -50,7 +54,7 @@ public final class Preflight {
         }
 
         public boolean isFailover() {
-            return kind != Reparent.Kind.SWITCHOVER;
+            return kind.isFailover();
         }
 
         public boolean isForced() {

@@ -74,8 +74,9 @@ final class Promotion {
         List<Action> actions = new ArrayList<>(maintainMaster());
         actions.addAll(repointServers());
         attempt.repointed.observe(round.sample(), actions.isEmpty());
-        boolean isComplete = attempt.repointed.holds()
-                && (!errantServers.isEmpty() || attempt.repointed.heldFor(REJOIN_QUIET_PERIOD));
+        actions.addAll(attempt.hooks().postPromote(reparent));
+        boolean isComplete =
+                actions.isEmpty() && (!errantServers.isEmpty() || attempt.repointed.heldFor(REJOIN_QUIET_PERIOD));
         return isComplete ? List.of(new Action.Enter(Reparent.Phase.DONE, errantServers)) : actions;
     }
 

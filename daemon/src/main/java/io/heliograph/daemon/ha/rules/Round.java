@@ -8,6 +8,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,12 +24,20 @@ import java.util.function.Supplier;
  *
  * @param sample the reachable servers, each read on the connection that holds its lock
  * @param loss what is known about the last writes of the old master
+ * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
  */
 public record Round(
-        RegisteredCluster cluster, Sample<Map<HostPort, ProbeResult>> sample, Attempt attempt, DataLoss loss, Now now) {
+        RegisteredCluster cluster,
+        Sample<Map<HostPort, ProbeResult>> sample,
+        Attempt attempt,
+        DataLoss loss,
+        ReplicatedState state,
+        boolean isMasterDead,
+        Now now) {
 
     /** Returns the actions that are due. */
     public List<Action> next() {
+        attempt.resumeClock(now.monotonic());
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
         if (cluster.isDemoting()) {
             actions.addAll(reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next());

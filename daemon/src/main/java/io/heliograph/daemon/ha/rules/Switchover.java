@@ -34,9 +34,11 @@ final class Switchover {
         return Round.firstOf(
                 this::rollBackIfFailed,
                 this::checkServers,
+                () -> attempt.hooks().preFailover(round, candidate),
                 this::demoteMaster,
                 this::awaitCatchUp,
                 this::awaitQuietMaster,
+                () -> attempt.hooks().prePromote(round, candidate),
                 this::publishCandidate);
     }
 

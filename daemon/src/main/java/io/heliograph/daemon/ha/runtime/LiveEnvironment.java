@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * Performs the controller's effects on real servers, the Raft log and the other nodes.
  *
  * <p>Threads: effects arrive on the {@link EventLoop}, and never block it. Probes, queries and commits hold no thread while they wait.
- * Statements and hooks run on bounded pools, which are empty when idle.
+ * Statements run on bounded pools, which are empty when idle.
  */
 final class LiveEnvironment implements AutoCloseable {
 
@@ -64,7 +64,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final Topology.Settings settings;
     private final Function<RegisteredCluster, List<String>> undelivered;
     private final AdminConnections admins;
-    private final PreFailoverHook hook;
+    private final HookProcesses hooks;
     private final EventLoop loop;
     private final GroupQuery<Set<String>, Report> reportQuery;
     private final GroupQuery<Query.Fence, String> fenceQuery;
@@ -76,7 +76,6 @@ final class LiveEnvironment implements AutoCloseable {
     private final Map<String, Object> sessions = new ConcurrentHashMap<>();
 
     private final AdminThreads adminThreads = new AdminThreads();
-    private final ExecutorService hookThreads = pool("hook", 64);
     private final ExecutorService commitThreads = pool("commit", 4);
 
     /**
@@ -94,14 +93,14 @@ final class LiveEnvironment implements AutoCloseable {
         this.settings = settings;
         this.undelivered = undelivered;
         this.admins = new AdminConnections(settings.probes().get(Monitoring.Kind.MYSQL), settings.replication());
-        this.hook = new PreFailoverHook(settings.preFailoverHook());
+        this.hooks = new HookProcesses(settings.hooks(), settings.hookTimeout());
         Controller controller = new Controller(
                 state,
                 new Controller.Settings(
                         Set.copyOf(settings.probes().keySet()),
                         settings.replicaInterval(),
                         settings.blankAfter(),
-                        settings.preFailoverHook() != null,
+                        settings.hooks().keySet(),
                         this::isSameHost));
         this.loop = new EventLoop(controller::step, this::perform, this::leadership);
         this.reportQuery = new GroupQuery<>(
@@ -178,6 +177,8 @@ final class LiveEnvironment implements AutoCloseable {
             probedBy.remove(server);
             adminThreads.setUnreachable(server, false);
             settings.probes().values().forEach(probe -> probe.forget(server));
+        } else if (effect instanceof Effect.KillHook kill) {
+            hooks.kill(kill.alias());
         } else if (effect instanceof Effect.TransferLeadership) {
             transferLeadership();
         }
@@ -198,10 +199,7 @@ final class LiveEnvironment implements AutoCloseable {
                 return false;
             });
         } else if (call instanceof Call.RunHook run) {
-            complete(
-                    id,
-                    () -> CompletableFuture.supplyAsync(() -> hook.run(run.alias(), run.master()), hookThreads),
-                    Throwable::toString);
+            complete(id, () -> hooks.run(run), Throwable::toString);
         } else if (call instanceof Call.ReadLocked read) {
             Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
             // a read that has waited in the queue must not take a lock that the controller has released since
@@ -325,7 +323,7 @@ final class LiveEnvironment implements AutoCloseable {
     public void close() {
         loop.close();
         adminThreads.close();
-        hookThreads.shutdownNow();
+        hooks.close();
         commitThreads.shutdownNow();
         admins.close();
         settings.probes().values().forEach(DatabaseProbe::close);

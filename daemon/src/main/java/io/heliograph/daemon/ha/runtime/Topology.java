@@ -8,6 +8,7 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
@@ -47,14 +48,15 @@ public final class Topology implements AutoCloseable {
      * @param replication the replication user for a cluster's alias; null for none
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
-     * @param preFailoverHook null for none
+     * @param hooks the programs that are configured
      */
     public record Settings(
             Map<Monitoring.Kind, DatabaseProbe> probes,
             Function<String, @Nullable ReplicationLogin> replication,
             Duration replicaInterval,
             Duration blankAfter,
-            @Nullable Path preFailoverHook) {}
+            Map<Hook, Path> hooks,
+            Duration hookTimeout) {}
 
     private final ReplicatedLog log;
     private final StateMachine machine;

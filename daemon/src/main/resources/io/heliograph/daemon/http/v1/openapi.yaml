@@ -276,7 +276,7 @@ paths:
               properties:
                 candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
-                ignore: { description: "Blockers to override.", type: array, items: { enum: [privileged-client, maintenance, suspected-errant-transactions, older-version] } }
+                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, privileged-client, maintenance, suspected-errant-transactions, older-version] } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:

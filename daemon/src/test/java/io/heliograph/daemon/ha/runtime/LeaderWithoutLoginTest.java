@@ -42,7 +42,8 @@ class LeaderWithoutLoginTest {
                 node.log,
                 node.state.machine(),
                 node.masters,
-                new Topology.Settings(probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, null),
+                new Topology.Settings(
+                        probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, Map.of(), Duration.ZERO),
                 new NamedServers(node.state.machine()::state),
                 cluster -> List.of());
     }

@@ -8,6 +8,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.rules.Attempt;
 import java.time.Duration;
 import java.util.List;
@@ -508,10 +509,10 @@ class FailoverScenarioTest extends Scenario {
 
     @Test
     void when_the_hook_fails_then_it_blocks_the_failover_and_the_shown_command_does_not_wait_for_it() {
-        start(Setup.asynchronous(MARIADB, 3).hook(Setup.Hook.FAILS));
+        start(Setup.asynchronous(MARIADB, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.FAILS));
         db1.kill();
-        sim.expectAlways("nothing starts", 20_000, () -> sim.cluster().reparentOrNull() == null);
-        assertThat(sim.status().message()).contains("the power switch does not respond");
+        sim.expectAlways("the keys name db1", 20_000, () -> db1.address().equals(sim.applications.published(1)));
+        assertThat(sim.status().message()).contains(SimHooks.ERROR);
 
         runShownCommand();
         expectFailover();
@@ -551,7 +552,7 @@ class FailoverScenarioTest extends Scenario {
     @ParameterizedTest
     @ValueSource(ints = {10_000, 10_300, 10_600, 10_900, 45_000})
     void when_the_master_returns_from_a_reboot_in_maintenance_then_the_hook_does_not_power_it_off(int downMillis) {
-        start(Setup.asynchronous(MARIADB, 3).hook(Setup.Hook.FENCES));
+        start(Setup.asynchronous(MARIADB, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
         sim.operator.pause(db1, HOUR);
         db1.kill();
         sim.run(downMillis);
@@ -562,13 +563,13 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_hook_is_slow_then_the_failover_begins_only_after_it() {
-        start(Setup.asynchronous(MARIADB, 3).hook(Setup.Hook.SLOW));
+    void when_the_hook_is_slow_then_a_replica_is_published_only_after_it() {
+        start(Setup.asynchronous(MARIADB, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW));
         isolateMasterWithApplication();
-        sim.expect("a failover begins", 25_000, () -> sim.cluster().isReparenting());
+        sim.expect("a replica is published", 25_000, () -> sim.master() != db1);
 
         assertThat(db1.state()).isEqualTo(SimServer.State.POWERED_OFF);
-        assertThat(stepTypes()).contains(Step.Type.HOOK);
+        assertThat(steps(Step.Type.HOOK)).contains("pre-failover succeeded");
     }
 
     // ---- pause and cooldown

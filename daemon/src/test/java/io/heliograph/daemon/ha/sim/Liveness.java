@@ -4,6 +4,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.function.BooleanSupplier;
@@ -21,7 +22,7 @@ import java.util.function.BooleanSupplier;
  * <h2>Exemptions beyond the design</h2>
  *
  * <ol>
- *   <li>L1 adds the time of a slow hook, of an election, and of the fallback of a new master without ACKs. A candidate with as many
+ *   <li>L1 and L2 add the time of the hooks. L1 adds that of an election, and of the fallback of a new master without ACKs. A candidate with as many
  *       transactions as X will do.
  *   <li>L1 and L2 add a longer failover delay, and L1 adds it again for a leader that has restarted. L1 also adds an ordinary semi-sync
  *       timeout, for which the first commit of a new master without replicas waits.
@@ -80,7 +81,15 @@ final class Liveness {
     }
 
     private long hookMillis() {
-        return sim.setup.hook == Setup.Hook.SLOW ? 12_000 : 0;
+        return sim.setup.hooks().stream()
+                .mapToLong(hook -> sim.setup.behaviour(hook).millis)
+                .sum();
+    }
+
+    private boolean mayHookBlock() {
+        return sim.setup.hooks().stream()
+                .anyMatch(hook -> hook != Hook.POST_PROMOTE
+                        && !sim.setup.behaviour(hook).failure.isEmpty());
     }
 
     /**
@@ -92,7 +101,7 @@ final class Liveness {
     boolean checkFailover(Runnable failMaster) {
         if (!(sim.status().readiness() instanceof Readiness.Ready ready)
                 || !sim.cluster().policy().isAutomatic()
-                || sim.setup.hook == Setup.Hook.FAILS
+                || mayHookBlock()
                 || !isServed()) {
             return false;
         }
@@ -127,7 +136,9 @@ final class Liveness {
      * @param repair ends all faults
      */
     void checkRecovery(Runnable repair) {
-        for (int commands = 0; !sim.runUntil(this::isServed, PATIENCE_MILLIS + delayMillis()); commands++) {
+        for (int commands = 0;
+                !sim.runUntil(this::isServed, PATIENCE_MILLIS + delayMillis() + hookMillis());
+                commands++) {
             ClusterStatus status = sim.status();
             sim.check(status.condition() != Condition.NONE, "L2: no server accepts writes, and all is said to be well");
             sim.check(commands < MAX_COMMANDS, "L2: the commands do not give the cluster a master");

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Hook;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -28,7 +29,7 @@ final class RandomHistory {
 
     RandomHistory(long seed) {
         random = new SplittableRandom(seed).split();
-        sim = new Simulation(seed, withSettings(setup(), new SplittableRandom(seed + SETTINGS_OFFSET)));
+        sim = new Simulation(seed, withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET)));
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
     }
@@ -70,7 +71,20 @@ final class RandomHistory {
         setup.hasEvents = oneIn(4);
         setup.truncatesOnRestart = oneIn(2);
         setup.blankAfter = oneIn(6) ? Duration.ofSeconds(3) : Duration.ZERO;
-        return setup.hook(oneIn(3) ? Setup.Hook.values()[random.nextInt(Setup.Hook.values().length)] : Setup.Hook.NONE);
+        int preFailover = oneIn(3) ? random.nextInt(4) : 0;
+        return preFailover == 0 ? setup : setup.hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.values()[preFailover - 1]);
+    }
+
+    /** Every third history has hooks of all kinds. Their own generator leaves the other histories as they are. */
+    private static Setup addHooks(Setup setup, long seed) {
+        SplittableRandom draws = new SplittableRandom(-seed);
+        SimHooks.Behaviour[] all = SimHooks.Behaviour.values();
+        for (Hook hook : Hook.values()) {
+            if (seed % 3 == 1 && draws.nextInt(4) > 0) {
+                setup.hook(hook, all[Math.max(0, draws.nextInt(-2, all.length))]);
+            }
+        }
+        return setup;
     }
 
     /** Every second cluster has other than the default settings. */

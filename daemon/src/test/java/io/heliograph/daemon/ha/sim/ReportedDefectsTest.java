@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.ReplicatedState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -57,7 +58,7 @@ class ReportedDefectsTest extends Scenario {
         expectNoPromotion(20_000);
         assertThat(blocker().server()).isEqualTo(db2.address());
 
-        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).hook(Setup.Hook.FENCES));
+        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
         assertThat(ready().warnings()).isEmpty();
         sim.network.isolateDataCentre(0);
         expectMaster(last, 20_000);

@@ -118,9 +118,9 @@ final class Safety {
         } else if (!current().has(transaction)) {
             lostWrites++;
             Reparent.Kind kind = replaced.get(server);
-            boolean isFenced = isProtected || sim.setup.hook != Setup.Hook.NONE;
+            boolean isFenced = isProtected || sim.setup.hasFencingHook();
             sim.check(
-                    kind != Reparent.Kind.SWITCHOVER && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
+                    (kind == null || kind.isFailover()) && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
                     "S1: " + server + " acknowledges a write after " + current() + " has replaced it");
         }
     }
@@ -129,6 +129,7 @@ final class Safety {
 
     /** The node is about to send a statement of this call. */
     void onStatement(SimNode node, Call.Execute<?> call) {
+        sim.hooks.onStatement(call);
         RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
         sim.check(
                 !(call.operation() instanceof Operation.Promote) || mayBeWritable(known, call.server()),
@@ -335,7 +336,7 @@ final class Safety {
                     sim.setup.requiredAcks > 0 || ready.worstCaseLossMillis() > 0, "S2: readiness promises zero loss");
             sim.check(
                     sim.setup.requiredAcks > 0
-                            || sim.setup.hook != Setup.Hook.NONE
+                            || sim.setup.hasFencingHook()
                             || !ready.warnings().isEmpty(),
                     "S1: readiness does not warn that nothing can fence an isolated master");
         }

@@ -1,26 +1,20 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.daemon.ha.model.Hook;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 
 /** The cluster that a {@link Simulation} starts with. Servers are numbered from 1, and {@code db1} is the master. */
 final class Setup {
-
-    /** What {@code hooks.pre-failover} does. */
-    enum Hook {
-        NONE,
-        /** Powers the master off. */
-        FENCES,
-        /** Powers the master off, after twelve seconds. */
-        SLOW,
-        FAILS
-    }
 
     final List<String> versions = new ArrayList<>();
     final List<Integer> dataCentres = new ArrayList<>();
@@ -38,7 +32,10 @@ final class Setup {
     boolean hasEvents;
     boolean truncatesOnRestart;
     Duration blankAfter = Duration.ZERO;
-    Hook hook = Hook.NONE;
+    /** Which nodes have the hooks in their configuration. */
+    IntPredicate hasHooks = node -> true;
+
+    private final Map<Hook, SimHooks.Behaviour> hooks = new EnumMap<>(Hook.class);
 
     private Setup(String version, int servers) {
         for (int i = 0; i < servers; i++) {
@@ -107,9 +104,26 @@ final class Setup {
         return this;
     }
 
-    Setup hook(Hook next) {
-        hook = next;
+    Setup hook(Hook hook, SimHooks.Behaviour behaviour) {
+        hooks.put(hook, behaviour);
         return this;
+    }
+
+    Set<Hook> hooks() {
+        return hooks.keySet();
+    }
+
+    Set<Hook> hooksOn(int node) {
+        return hasHooks.test(node) ? hooks() : Set.of();
+    }
+
+    SimHooks.Behaviour behaviour(Hook hook) {
+        return Objects.requireNonNull(hooks.get(hook));
+    }
+
+    /** Whether a pre-failover hook powers the master off before it is replaced. */
+    boolean hasFencingHook() {
+        return hooks.containsKey(Hook.PRE_FAILOVER);
     }
 
     /** The master has the scheduled events {@code shop.purge}, and {@code shop.off}, which is disabled. */
@@ -130,6 +144,6 @@ final class Setup {
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", events " + hasEvents + ", truncates " + truncatesOnRestart + ", blank after " + blankAfter
-                + ", hook " + hook + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
+                + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
     }
 }

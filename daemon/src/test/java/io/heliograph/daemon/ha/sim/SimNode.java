@@ -37,7 +37,6 @@ final class SimNode {
 
     private static final long ASK_TIMEOUT_MILLIS = 1_000;
     private static final long FENCE_TIMEOUT_MILLIS = 500;
-    private static final long SLOW_HOOK_MILLIS = 12_000;
 
     private final Simulation sim;
     private final int index;
@@ -168,7 +167,7 @@ final class SimNode {
                         Set.of(Monitoring.Kind.MYSQL),
                         Duration.ofSeconds(1),
                         sim.setup.blankAfter,
-                        sim.setup.hook != Setup.Hook.NONE,
+                        sim.setup.hooksOn(index),
                         (server, name) -> server.host().equals(name)));
         private final SimConnections connections = new SimConnections(sim, SimNode.this, this);
         private final List<Runnable> deferred = new ArrayList<>();
@@ -324,6 +323,8 @@ final class SimNode {
                 connections.release();
             } else if (effect instanceof Effect.Disconnect disconnect) {
                 connections.disconnect(sim.servers.get(disconnect.server()));
+            } else if (effect instanceof Effect.KillHook) {
+                sim.hooks.kill(this);
             } else if (!(effect instanceof Effect.Log)) {
                 throw new AssertionError("unexpected " + effect);
             }
@@ -341,6 +342,7 @@ final class SimNode {
             } else if (call instanceof Call.Barrier) {
                 barrier(done);
             } else if (call instanceof Call.Commit commit) {
+                sim.hooks.onProposal(SimNode.this, commit.command());
                 sim.log.append(
                         SimNode.this,
                         commit.command(),
@@ -356,7 +358,7 @@ final class SimNode {
                                 .findFirst()
                                 .orElse("")));
             } else if (call instanceof Call.RunHook hook) {
-                runHook(sim.servers.get(hook.master()), done);
+                sim.hooks.start(SimNode.this, hook, done);
             } else {
                 throw new AssertionError("unexpected " + call);
             }
@@ -416,17 +418,6 @@ final class SimNode {
                         },
                         () -> end.accept(false));
             }
-        }
-
-        private void runHook(SimServer master, Consumer<Object> done) {
-            Setup.Hook hook = sim.setup.hook;
-            sim.after(hook == Setup.Hook.SLOW ? SLOW_HOOK_MILLIS : 200, () -> {
-                if (hook != Setup.Hook.FAILS) {
-                    sim.trace("the hook powers " + master + " off");
-                    master.powerOff();
-                }
-                done.accept(hook == Setup.Hook.FAILS ? "the power switch does not respond" : "");
-            });
         }
     }
 }

@@ -200,7 +200,8 @@ final class SimOperator {
                 cluster,
                 words.get(1).equals("failover")
                         ? Preflight.Request.failover(candidate, words.contains("--force"), "")
-                        : Preflight.Request.switchover(candidate, Set.of(), ""),
+                        : Preflight.Request.switchover(
+                                candidate, words.contains("hook-veto") ? Set.of(Blocker.Kind.HOOK_VETO) : Set.of(), ""),
                 address -> probe(node, sim.servers.get(address)),
                 statuses -> node.ask(new Query.Names(cluster, statuses)),
                 node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),

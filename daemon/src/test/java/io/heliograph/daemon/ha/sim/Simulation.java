@@ -66,6 +66,7 @@ final class Simulation {
     final Setup setup;
     final SplittableRandom random;
     final Network network;
+    final SimHooks hooks;
     final SimServers servers = new SimServers();
     final SimLog log = new SimLog(this);
     final Applications applications = new Applications(this);
@@ -95,6 +96,7 @@ final class Simulation {
         this.seed = seed;
         this.setup = setup;
         this.random = new SplittableRandom(seed);
+        this.hooks = new SimHooks(this);
         this.network = new Network(setup.dataCentres);
         startServers();
         for (int i = 0; i < Network.DATA_CENTRES; i++) {
@@ -283,6 +285,7 @@ final class Simulation {
                 + summarize(command));
         if (isChanged) {
             safety.onCommit(proposer, command, before);
+            hooks.onCommit(command);
         }
     }
 

@@ -30,8 +30,7 @@ final class Wire {
                         .toList(),
                 each.aliveMillis(),
                 each.silentMillis(),
-                each.downBefore(),
-                each.hookVeto()));
+                each.downBefore()));
         return new Report(
                 report.kinds(),
                 report.differences(),

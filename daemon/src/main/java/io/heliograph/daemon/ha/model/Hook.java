@@ -1,0 +1,18 @@
+package io.heliograph.daemon.ha.model;
+
+import java.util.Locale;
+
+/** The points of a switchover or failover at which the leader runs a program of the operator's, in order. */
+public enum Hook {
+    /** Before any demotion. It may veto, unless the reparent is forced. */
+    PRE_FAILOVER,
+    /** After the old master is fenced, and before the candidate is published. */
+    PRE_PROMOTE,
+    /** After a master has become writable, even the old one. It cannot veto. */
+    POST_PROMOTE;
+
+    /** The name in kebab case, as in the configuration. */
+    public String text() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

@@ -1,0 +1,141 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The hooks of one {@link Attempt}: which one is due, and what its result means. The phases order them under any leader, because the
+ * publication waits for the first two, and the phase {@code DONE} for the third. The timeline only saves the next leader a second run.
+ */
+public final class Hooks {
+
+    /** For the timeline of a failover that relies on the hook's fencing: a leader without that hook must not continue it. */
+    public static final String PRE_FAILOVER_REQUIRED = "pre-failover must succeed first";
+
+    private static final String PRE_FAILOVER_SUCCEEDED = "pre-failover succeeded";
+    /** A hook that blocks a failover runs again after this time. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * @param failure empty if the hook succeeded
+     */
+    private record Result(Action.RunHook run, String failure, Moment ended) {}
+
+    private final Set<Hook> configured;
+    private final Map<Hook, Result> results = new EnumMap<>(Hook.class);
+
+    Hooks(Set<Hook> configured) {
+        this.configured = configured;
+    }
+
+    /**
+     * Records the end of a hook.
+     *
+     * @param failure empty if it succeeded
+     * @return the text for the timeline; empty if the previous run ended in the same way
+     */
+    public Optional<String> completed(Action.RunHook run, Sample<String> failure) {
+        Result previous = results.put(run.hook(), new Result(run, failure.value(), failure.received()));
+        if (previous != null && previous.failure.equals(failure.value())) {
+            return Optional.empty();
+        }
+        String subject = run.hook() == Hook.PRE_FAILOVER ? "" : " for " + run.newMaster();
+        String nextStep = run.hook() == Hook.POST_PROMOTE ? "; it is not repeated, so do its work by hand" : "";
+        return Optional.of(run.hook().text()
+                + (failure.value().isEmpty()
+                        ? " succeeded" + subject
+                        : " failed" + subject + ": " + failure.value() + nextStep));
+    }
+
+    /** Whether the pre-failover hook has exited with 0 in this reparent, under any leader. A failure that force overrides does not count. */
+    boolean hasPreFailoverSucceeded(Reparent reparent) {
+        Result result = results.get(Hook.PRE_FAILOVER);
+        return (result != null && result.failure.isEmpty()) || isInTimeline(reparent, PRE_FAILOVER_SUCCEEDED);
+    }
+
+    boolean isConfigured(Hook hook) {
+        return configured.contains(hook);
+    }
+
+    /**
+     * Returns nothing once the old master may be demoted.
+     *
+     * @param candidate provisional; null if there is none yet
+     */
+    List<Action> preFailover(Round round, @Nullable HostPort candidate) {
+        Reparent reparent = round.reparent();
+        boolean isRequired = isConfigured(Hook.PRE_FAILOVER) || isInTimeline(reparent, PRE_FAILOVER_REQUIRED);
+        return isRequired && !hasPreFailoverSucceeded(reparent)
+                ? await(round, new Action.RunHook(Hook.PRE_FAILOVER, candidate))
+                : List.of();
+    }
+
+    /** Returns nothing once this candidate may be published. */
+    List<Action> prePromote(Round round, HostPort candidate) {
+        Action.RunHook run = new Action.RunHook(Hook.PRE_PROMOTE, candidate);
+        // a run for another candidate undoes the earlier ones
+        results.computeIfPresent(Hook.PRE_PROMOTE, (hook, result) -> result.run.equals(run) ? result : null);
+        return isConfigured(Hook.PRE_PROMOTE) ? await(round, run) : List.of();
+    }
+
+    /** Returns nothing once the hook has ended, however it did. */
+    List<Action> postPromote(Reparent reparent) {
+        Hook hook = Hook.POST_PROMOTE;
+        return isConfigured(hook) && !results.containsKey(hook) && !isInTimeline(reparent, hook.text())
+                ? List.of(new Action.RunHook(hook, reparent.to()))
+                : List.of();
+    }
+
+    private List<Action> await(Round round, Action.RunHook run) {
+        Reparent reparent = round.reparent();
+        String alias = round.cluster().alias();
+        String name = "the " + run.hook().text() + " hook";
+        boolean isVeto = run.hook() == Hook.PRE_FAILOVER;
+        boolean isOverridden = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
+                || (reparent.kind() == Reparent.Kind.FORCED_SWITCHOVER && isVeto);
+        Result result = results.get(run.hook());
+        if (result != null && (result.failure.isEmpty() || isOverridden)) {
+            return List.of();
+        }
+        round.attempt().stopClock(round.now().monotonic());
+        if (result == null) {
+            String command = reparent.isFailover() ? "" : "heliograph abort " + alias;
+            return List.of(
+                    run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, null, name + " is running", command)));
+        }
+        String problem = name + " failed: " + result.failure;
+        // the operator's choice stays, and so does a candidate that has everything
+        boolean isChosen = !isVeto || !reparent.to().equals(reparent.from());
+        String target = alias + (isChosen ? " --candidate " + run.newMaster() : "");
+        if (!reparent.isFailover()) {
+            return round.rollBack(problem + "; fix the hook, "
+                    + (isVeto ? "or run" : "and run") + " heliograph switchover " + target
+                    + (isVeto ? " --ignore hook-veto" : ""));
+        }
+        List<Action> actions = new ArrayList<>();
+        actions.add(new Action.Wait(
+                new Blocker(Blocker.Kind.HOOK_VETO, null, problem, "heliograph failover " + target + " --force")));
+        if (round.now().monotonic().isAfter(result.ended.plus(RETRY_INTERVAL))) {
+            actions.add(run);
+        }
+        return actions;
+    }
+
+    private static boolean isInTimeline(Reparent reparent, String prefix) {
+        return reparent.timeline().stream()
+                .anyMatch(step -> step.type() == Step.Type.HOOK && step.text().startsWith(prefix));
+    }
+}

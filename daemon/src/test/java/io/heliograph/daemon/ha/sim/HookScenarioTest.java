@@ -1,0 +1,397 @@
+package io.heliograph.daemon.ha.sim;
+
+import static io.heliograph.daemon.ha.model.Hook.POST_PROMOTE;
+import static io.heliograph.daemon.ha.model.Hook.PRE_FAILOVER;
+import static io.heliograph.daemon.ha.model.Hook.PRE_PROMOTE;
+import static io.heliograph.daemon.ha.sim.SimHooks.Behaviour.FAILS;
+import static io.heliograph.daemon.ha.sim.SimHooks.Behaviour.HANGS;
+import static io.heliograph.daemon.ha.sim.SimHooks.Behaviour.SLOW;
+import static io.heliograph.daemon.ha.sim.SimHooks.Behaviour.SUCCEEDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The three hooks in switchovers and failovers. {@link SimHooks} checks their order throughout. */
+class HookScenarioTest extends Scenario {
+
+    private static final String SWITCHOVER = "switchover orders --candidate db2:3306";
+
+    /** The other hooks succeed at once. */
+    private void start(Hook hook, SimHooks.Behaviour behaviour) {
+        start(withHooks(Setup.semiSync(MYSQL, 3)).hook(hook, behaviour));
+    }
+
+    private static Setup withHooks(Setup setup) {
+        return setup.hook(PRE_FAILOVER, SUCCEEDS).hook(PRE_PROMOTE, SUCCEEDS).hook(POST_PROMOTE, SUCCEEDS);
+    }
+
+    private List<String> runs() {
+        return sim.hooks.runs.stream().map(SimHooks.Run::toString).toList();
+    }
+
+    private void expectRunning(Hook hook) {
+        sim.expect(hook + " runs", 15_000, () -> sim.hooks.running().stream().anyMatch(run -> run.call.hook() == hook));
+    }
+
+    private void expectCommand(String command) {
+        sim.expect("the status shows " + command, 25_000, () -> sim.status()
+                .command()
+                .equals("heliograph " + command));
+    }
+
+    // ---- switchover
+
+    @Test
+    void when_a_switchover_runs_then_each_hook_runs_once_at_its_point() {
+        start(PRE_FAILOVER, SUCCEEDS);
+        heliograph(SWITCHOVER);
+
+        expectRunning(PRE_FAILOVER);
+        assertThat(sim.writable()).containsExactly(db1);
+        expectRunning(PRE_PROMOTE);
+        assertThat(sim.writable()).isEmpty();
+        expectRunning(POST_PROMOTE);
+        assertThat(sim.writable()).containsExactly(db2);
+        expectCompletion();
+
+        assertThat(runs()).containsExactly("pre-failover db2", "pre-promote db2", "post-promote db2");
+        assertThat(steps(Step.Type.HOOK).lines())
+                .containsExactly(
+                        "pre-failover succeeded",
+                        "pre-promote succeeded for db2:3306",
+                        "post-promote succeeded for db2:3306");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_a_hook_outlasts_the_time_limit_of_a_switchover_then_that_completes(Hook hook) {
+        start(hook, SLOW);
+        heliograph(SWITCHOVER);
+        expectCompletion();
+        assertThat(sim.master()).isEqualTo(db2);
+    }
+
+    @Test
+    void when_the_candidate_dies_during_pre_promote_then_the_time_limit_applies_again() {
+        start(PRE_PROMOTE, HANGS);
+        heliograph(SWITCHOVER);
+        expectRunning(PRE_PROMOTE);
+        db2.kill();
+        sim.expect("db1 is writable again", 12_000, db1::isWritable);
+    }
+
+    @Test
+    void when_pre_failover_vetoes_a_switchover_then_writes_never_stop_and_the_shown_command_overrides_it() {
+        start(PRE_FAILOVER, FAILS);
+        heliograph(SWITCHOVER);
+        sim.expectAlways("db1 is writable", 6_000, db1::isWritable);
+
+        assertThat(runs()).containsExactly("pre-failover db2", "post-promote db1");
+        String reason = sim.reparent().reason();
+        assertThat(reason).contains(SimHooks.ERROR);
+        heliograph(reason.substring(reason.indexOf("switchover orders")));
+        expectMaster(db2);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FAILS", "HANGS"})
+    void when_pre_promote_fails_then_even_a_forced_switchover_rolls_back_and_post_promote_names_the_old_master(
+            SimHooks.Behaviour behaviour) {
+        start(PRE_PROMOTE, behaviour);
+        heliograph(SWITCHOVER + " --ignore hook-veto");
+        expectCompletion();
+
+        expectMaster(db1);
+        assertThat(runs()).containsExactly("pre-failover db2", "pre-promote db2", "post-promote db1");
+        assertThat(steps(Step.Type.ABORTED)).contains("pre-promote hook failed: " + behaviour.failure);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PRE_FAILOVER", "PRE_PROMOTE"})
+    void when_the_operator_aborts_a_switchover_during_a_hook_then_it_is_killed_and_post_promote_follows(Hook hook) {
+        start(hook, HANGS);
+        heliograph(SWITCHOVER);
+        expectRunning(hook);
+        expectCommand("abort orders");
+
+        runShownCommand();
+
+        sim.expect("post-promote runs", 1_000, () -> runs().contains("post-promote db1"));
+        expectMaster(db1);
+    }
+
+    @Test
+    void when_the_next_switchover_begins_during_post_promote_then_its_hooks_wait_for_that() {
+        start(POST_PROMOTE, SLOW);
+        heliograph(SWITCHOVER);
+        expectRunning(POST_PROMOTE);
+        SimHooks.Run first = sim.hooks.running().get(0);
+        sim.run(1_000);
+
+        heliograph("switchover orders --candidate db1:3306");
+
+        expectMaster(db1, 15_000);
+        assertThat(first.failure).isEmpty();
+    }
+
+    @Test
+    void when_post_promote_fails_then_the_new_master_stays_and_the_timeline_has_the_next_step() {
+        start(POST_PROMOTE, FAILS);
+        heliograph(SWITCHOVER);
+        expectCompletion();
+
+        expectMaster(db2);
+        assertThat(runs()).containsOnlyOnce("post-promote db2");
+        assertThat(steps(Step.Type.HOOK)).contains("post-promote failed for db2:3306: " + SimHooks.ERROR, "by hand");
+    }
+
+    // ---- failover
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_pre_failover_vetoes_a_failover_then_the_replicas_are_untouched_until_the_shown_command_runs(
+            boolean isAutomatic) {
+        Setup setup = withHooks(Setup.semiSync(MYSQL, 3)).hook(PRE_FAILOVER, FAILS);
+        start(isAutomatic ? setup : setup.manual());
+        sim.effectListener = (node, effect) -> sim.check(
+                !(effect instanceof Effect.Start start && start.call() instanceof Call.Execute), "a server is changed");
+        db1.kill();
+        if (!isAutomatic) {
+            heliograph("failover orders");
+        }
+        expectCommand("failover orders --force");
+        sim.expectAlways(
+                "the command stays", 25_000, () -> sim.status().command().endsWith("--force"));
+        assertThat(sim.hooks.runs).hasSize(3);
+        sim.effectListener = (node, effect) -> {};
+
+        runShownCommand();
+
+        expectFailover();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FAILS", "HANGS"})
+    void when_pre_promote_fails_then_the_failover_blocks_and_the_shown_command_loses_nothing(
+            SimHooks.Behaviour behaviour) {
+        start(PRE_PROMOTE, behaviour);
+        db1.kill();
+        expectCommand("failover orders --candidate db2:3306 --force");
+        assertThat(sim.writable()).isEmpty();
+
+        runShownCommand();
+
+        expectMaster(db2, SimHooks.TIMEOUT_MILLIS + 3_000);
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @Test
+    void when_a_failed_hook_is_repaired_then_the_failover_continues() {
+        start(PRE_PROMOTE, FAILS);
+        db1.kill();
+        expectCommand("failover orders --candidate db2:3306 --force");
+
+        sim.setup.hook(PRE_PROMOTE, SUCCEEDS);
+
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_the_candidate_dies_during_pre_promote_then_the_hook_runs_again_for_the_next_one() {
+        start(withHooks(Setup.asynchronous(MYSQL, 3)).hook(PRE_PROMOTE, SLOW));
+        db1.kill();
+        expectRunning(PRE_PROMOTE);
+
+        db2.kill();
+
+        expectMaster(last, 30_000);
+        expectRunning(POST_PROMOTE);
+        assertThat(runs()).containsSubsequence("pre-promote db2", "pre-promote db3", "post-promote db3");
+    }
+
+    @Test
+    void when_the_master_returns_during_pre_failover_then_the_hook_is_killed_and_post_promote_names_that_master() {
+        start(PRE_FAILOVER, SLOW);
+        db1.freeze();
+        expectRunning(PRE_FAILOVER);
+
+        db1.thaw();
+
+        expectCompletion();
+        sim.expectAlways("db1 stays the master", SimHooks.SLOW_MILLIS, db1::isWritable);
+        assertThat(runs()).containsExactly("pre-failover db2", "post-promote db1");
+    }
+
+    @Test
+    void when_the_master_restarts_read_only_then_only_post_promote_runs() {
+        start(PRE_FAILOVER, SUCCEEDS);
+        db1.restart(true);
+        expectRunning(POST_PROMOTE);
+        assertThat(runs()).containsExactly("post-promote db1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_pause_or_maintenance_begins_after_a_veto_then_the_hook_waits_for_its_end(boolean isPause) {
+        start(PRE_FAILOVER, FAILS);
+        db1.kill();
+        expectCommand("failover orders --force");
+
+        sim.operator.pause(isPause ? null : db1, HOUR);
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        sim.expectAlways("no hook starts", 25_000, () -> runs().size() == 1);
+        runShownCommand();
+        expectFailover();
+    }
+
+    @Test
+    void when_pre_failover_has_succeeded_then_the_keys_are_emptied_before_pre_promote() {
+        start(PRE_FAILOVER, SLOW);
+        db1.kill();
+        expectRunning(PRE_FAILOVER);
+        assertThat(sim.log.state().isBlank(sim.cluster())).isFalse();
+        expectRunning(PRE_PROMOTE);
+        assertThat(sim.log.state().isBlank(sim.cluster())).isTrue();
+    }
+
+    @Test
+    void when_most_nodes_see_the_master_write_again_after_a_veto_then_the_hook_waits_and_the_loss_limit_follows() {
+        start(Setup.asynchronous(MYSQL, 2).hook(PRE_FAILOVER, FAILS));
+        cutFromMaster(db2);
+        sim.network.cut(Network.host(db1), Network.host(sim.leader()));
+        Runnable reconnect = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));
+        expectCommand("failover orders --force");
+
+        reconnect.run();
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        sim.expectAlways("db1 serves the applications", 25_000, liveness::isServed);
+        assertThat(sim.status().command()).isEqualTo("heliograph abort orders");
+        db1.kill();
+        expectCommand("failover orders --candidate db2:3306 --force");
+        assertThat(sim.status().message()).contains("would exceed the maximum data loss");
+    }
+
+    /** Seed 160. */
+    @Test
+    void when_the_old_master_cannot_be_made_read_only_then_a_forced_failover_still_runs_pre_promote() {
+        start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, SUCCEEDS));
+        db1.setDiskFull(true);
+        sim.expect(
+                "the failover is accepted",
+                30_000,
+                () -> sim.now() % 1_000 == 0 && sim.operator.run("heliograph failover orders --force"));
+        sim.expect("a replica is published", 30_000, () -> sim.master() != db1);
+    }
+
+    @Test
+    void when_the_operator_aborts_a_failover_during_a_hook_then_it_is_killed_and_no_other_starts() {
+        start(PRE_PROMOTE, SLOW);
+        db1.kill();
+        expectRunning(PRE_PROMOTE);
+
+        heliograph("abort orders");
+
+        sim.expect("the hook is killed", 100, () -> sim.hooks.running().isEmpty());
+        expectNoPromotion(15_000);
+        assertThat(runs()).hasSize(2);
+    }
+
+    @Test
+    void when_a_hook_hangs_then_the_leader_reads_the_servers_twice_a_second() {
+        start(PRE_FAILOVER, HANGS);
+        heliograph(SWITCHOVER);
+        expectRunning(PRE_FAILOVER);
+        int[] reads = {0};
+        sim.effectListener = (node, effect) ->
+                reads[0] += effect instanceof Effect.Start start && start.call() instanceof Call.ReadLocked ? 1 : 0;
+        sim.run(10_000);
+        assertThat(reads[0]).isBetween(3, 3 * 21);
+    }
+
+    // ---- leader changes
+
+    @ParameterizedTest
+    @EnumSource
+    void when_the_leader_changes_during_a_hook_then_it_is_killed_and_only_that_hook_runs_again(Hook hook) {
+        start(hook, SLOW);
+        heliograph(SWITCHOVER);
+        expectRunning(hook);
+        SimHooks.Run first = sim.hooks.running().get(0);
+        sim.run(1_000);
+
+        sim.log.elect(sim.nodes.get(1));
+
+        expectCompletion();
+        expectMaster(db2);
+        assertThat(first.failure).isEqualTo("killed");
+        assertThat(runs()).hasSize(4).filteredOn(first.toString()::equals).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_leader_dies_right_after_a_promotion_or_rollback_then_the_next_one_runs_post_promote(boolean fails) {
+        start(PRE_PROMOTE, fails ? FAILS : SUCCEEDS);
+        heliograph(SWITCHOVER);
+        expectPhase(Reparent.Phase.REPOINTING);
+
+        sim.leader().kill();
+
+        expectCompletion();
+        assertThat(runs()).containsOnlyOnce(fails ? "post-promote db1" : "post-promote db2");
+    }
+
+    @Test
+    void when_the_leader_changes_while_the_old_master_is_down_then_post_promote_is_not_repeated() {
+        start(POST_PROMOTE, SUCCEEDS);
+        db1.kill();
+        expectFailover();
+        sim.run(3_000);
+
+        sim.log.elect(sim.nodes.get(1));
+
+        sim.run(5_000);
+        assertThat(runs()).containsOnlyOnce("post-promote db2");
+    }
+
+    @Test
+    void when_a_leader_has_lost_its_quorum_then_it_starts_no_hook() {
+        start(PRE_FAILOVER, FAILS);
+        db1.kill();
+        expectRunning(PRE_FAILOVER);
+        sim.run(9_800);
+        SimNode.Process deposed = sim.leader().process();
+
+        sim.network.cut(List.of(0), List.of(1, 2));
+
+        sim.run(5_000);
+        assertThat(sim.hooks.runs).filteredOn(run -> run.process == deposed).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void when_a_leader_lacks_the_pre_failover_hook_of_another_node_then_it_does_not_fail_over(int nodeWithHook) {
+        Setup setup = Setup.asynchronous(MYSQL, 3).hook(PRE_FAILOVER, HANGS);
+        setup.hasHooks = node -> node == nodeWithHook;
+        start(setup);
+        db1.kill();
+        expectPhase(Reparent.Phase.DEMOTING);
+        if (nodeWithHook == 0) {
+            sim.leader().kill();
+        }
+
+        expectNoPromotion(10_000);
+        assertThat(Blocker.parse(steps(Step.Type.BLOCKED)).message()).contains("not set on the leader");
+    }
+}

@@ -74,6 +74,7 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
@@ -173,6 +174,9 @@ public final class Daemon implements AutoCloseable {
                 machine,
                 writes,
                 new Topology.Settings(
+                        Objects.requireNonNullElse(
+                                configuration.node().dataCentre(),
+                                configuration.node().id()),
                         probes,
                         logins::replication,
                         databases.interval(),

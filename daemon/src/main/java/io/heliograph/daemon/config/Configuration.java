@@ -63,8 +63,13 @@ public record Configuration(
     /**
      * @param id Id of this node; must be listed in `raft.members`.
      * @param dataDir Directory of the Raft log, the snapshots and the internal store. Only one process can use it.
+     * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`, for self-fencing
+     *     ([failover.md](../how-to/failover.md#self-fencing)). The node's id if unset.
      */
-    public record Node(@Key(type = Key.NAME) String id, @Key(type = "directory") Path dataDir) {}
+    public record Node(
+            @Key(type = Key.NAME) String id,
+            @Key(type = "directory") Path dataDir,
+            @Key(type = Key.NAME) @Nullable String dataCentre) {}
 
     /**
      * @param listen Address to listen on for other members; can be `0.0.0.0`. Without `raft.tls` it must be a loopback address.

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record Outcome<T>(State state, @Nullable T value, String message) {
 
+    /** The message of an {@link State#UNREACHABLE} server whose host has responded that nothing listens on the port. */
+    public static final String CONNECTION_REFUSED = "connection refused";
+
     /** What the request says about the server. */
     public enum State {
         OK,

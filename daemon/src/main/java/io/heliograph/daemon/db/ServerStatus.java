@@ -61,7 +61,7 @@ public record ServerStatus(
 
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
-    private static final int MAX_NET_TIMEOUT_SECONDS = 10;
+    public static final int MAX_NET_TIMEOUT_SECONDS = 10;
 
     /**
      * Clients whose writes hang on a reachable server.

@@ -74,7 +74,7 @@ class ConfigurationLoaderTest {
     void when_every_key_is_set_then_each_has_an_effect() throws Exception {
         Configuration read = config.load(EVERYTHING);
         assertThat(read.group()).isEqualTo("orders");
-        assertThat(read.node()).isEqualTo(new Node("dc1", Path.of("/var/lib/heliograph")));
+        assertThat(read.node()).isEqualTo(new Node("dc1", Path.of("/var/lib/heliograph"), null));
         assertThat(read.raft())
                 .isEqualTo(new Raft(
                         "127.0.1.5:10008",
@@ -138,7 +138,7 @@ class ConfigurationLoaderTest {
         assertThat(read)
                 .isEqualTo(new Configuration(
                         "orders",
-                        new Node("dc1", directory.resolve("data")),
+                        new Node("dc1", directory.resolve("data"), null),
                         new Raft(
                                 "127.0.0.1:10008",
                                 Duration.ofMillis(750),
@@ -229,7 +229,7 @@ class ConfigurationLoaderTest {
                         "HELIOGRAPH_STORES_INVENTORY_PASSWORD_FILE", "consul.token",
                         "PATH", "/bin"));
         assertThat(read.group()).isEqualTo("other");
-        assertThat(read.node()).isEqualTo(new Node("dc2", directory.resolve("here")));
+        assertThat(read.node()).isEqualTo(new Node("dc2", directory.resolve("here"), null));
         assertThat(read.raft().electionTimeout()).isEqualTo(Duration.ofSeconds(2));
         assertThat(read.raft().members().get("dc1").raft()).isEqualTo("10.9.9.9:1");
         assertThat(read.http().listen()).isEqualTo("127.0.0.9:9");

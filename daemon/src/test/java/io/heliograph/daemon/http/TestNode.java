@@ -142,6 +142,7 @@ public final class TestNode implements AutoCloseable {
                 state.machine(),
                 masters,
                 new Topology.Settings(
+                        "dc1",
                         probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
                         alias -> new ReplicationLogin("repl", "secret"),
                         Duration.ofSeconds(1),
@@ -197,7 +198,7 @@ public final class TestNode implements AutoCloseable {
                         each, new Member("10.0.0." + (members.size() + 1) + ":1", "http://127.0.0.1:" + port)));
         return new Configuration(
                 "test",
-                new Configuration.Node(id, Path.of("nowhere")),
+                new Configuration.Node(id, Path.of("nowhere"), null),
                 new Configuration.Raft("0.0.0.0:1", Duration.ofMillis(750), members, null),
                 new Configuration.Http("127.0.0.1:" + ports.get(id), REQUEST_TIMEOUT, auth, null, gets, Set.of()),
                 new Configuration.Kv("mysql/master", ENTRY_PREFIXES),

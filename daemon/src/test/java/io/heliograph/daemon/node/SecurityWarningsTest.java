@@ -28,7 +28,7 @@ class SecurityWarningsTest {
             Configuration.@Nullable HttpTls httpTls) {
         return SecurityWarnings.of(new Configuration(
                 "orders",
-                new Configuration.Node("dc1", FILE),
+                new Configuration.Node("dc1", FILE, null),
                 new Configuration.Raft(raft, Duration.ofSeconds(1), Map.of(), raftTls),
                 new Configuration.Http(http, Duration.ofSeconds(1), auth, httpTls, false, Set.of()),
                 new Configuration.Kv("p", List.of()),

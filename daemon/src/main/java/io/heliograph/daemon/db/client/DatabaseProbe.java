@@ -10,11 +10,13 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -216,6 +218,9 @@ public final class DatabaseProbe implements AutoCloseable {
         Throwable cause = thrown.getCause();
         Throwable failure = thrown instanceof CompletionException && cause != null ? cause : thrown;
         boolean isNotSent = failure instanceof UnknownHostException || failure instanceof CancellationException;
+        if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
+            return Outcome.failed(Outcome.State.UNREACHABLE, Outcome.CONNECTION_REFUSED);
+        }
         // a malformed response still shows that the server is reachable
         boolean hasResponded =
                 failure instanceof ServerError error ? !error.isNotServing() : failure instanceof RuntimeException;

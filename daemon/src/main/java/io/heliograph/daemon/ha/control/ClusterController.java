@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
@@ -19,17 +20,22 @@ import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.Assessment;
+import io.heliograph.daemon.ha.rules.Attempt;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.DataLoss;
+import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.Hooks;
+import io.heliograph.daemon.ha.rules.Isolation;
 import io.heliograph.daemon.ha.rules.Reconcile;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Round;
+import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,6 +54,10 @@ import org.slf4j.event.Level;
  */
 final class ClusterController {
 
+    /** The nodes and the replicas must agree for this long that the master is dead, however long it has been silent. */
+    private static final Duration DEAD_CONFIRMATION = Duration.ofMillis(200);
+    /** Silence proves nothing until a probe has timed out. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     /** An older round says nothing about the master. */
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
     /** When an intermediate master has been unreachable this long, its replicas are repointed to the master. */
@@ -66,6 +76,16 @@ final class ClusterController {
         Map<HostPort, ProbeResult> report(String alias);
 
         ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses);
+
+        /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
+        Duration masterInterval(String alias);
+
+        /** When the probe that is in flight to a server was sent; null for none. */
+        @Nullable
+        Moment pendingSince(HostPort server);
+
+        /** While set, all servers of the cluster are probed at least every second. */
+        void setWithoutQuorum(String alias, boolean isWithoutQuorum);
     }
 
     /** What this node knows about one master. A new master gets a new object. */
@@ -73,6 +93,9 @@ final class ClusterController {
         private final HostPort master;
         private final Evidence evidence;
         private final Streak deadStreak = new Streak();
+        /** The start of {@link #deadStreak}, as of the last round before a reparent. */
+        private @Nullable Moment deadSince;
+
         private @Nullable Sample<List<Report>> lastRound;
         /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
         private @Nullable Sample<Set<String>> disabledEvents;
@@ -93,7 +116,7 @@ final class ClusterController {
     private final Set<Hook> hooks;
     private final HookSlot hookSlot;
     private final AdminLoop loop;
-    private final PeerFence peerFence;
+    private final LocalFence localFence;
 
     private @Nullable Tenure tenure;
     private @Nullable Tenure previousTenure;
@@ -108,7 +131,7 @@ final class ClusterController {
         this.hooks = settings.hooks();
         this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, () -> aliases().keySet(), this::decide);
-        this.peerFence = new PeerFence(alias, context, probes);
+        this.localFence = new LocalFence(alias, context, probes, loop::isRunning, settings.dataCentre());
     }
 
     // ---- inputs
@@ -122,6 +145,9 @@ final class ClusterController {
                         .result()
                         .filter(ServerStatus::isWritable)
                         .ifPresent(status -> tenure(cluster).lastWritable = status);
+            }
+            if (cluster.policy().maxDataLossMillis() > 0) {
+                observeForSelfFencing(cluster, server, result);
             }
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
@@ -142,14 +168,25 @@ final class ClusterController {
             Tenure current = tenure(cluster);
             current.lastRound = reports;
             current.deadStreak.observe(reports, isMasterDead);
+            if (!cluster.isDemoting()) {
+                current.deadSince = current.deadStreak.since().orElse(null);
+            }
             advance();
         });
+    }
+
+    /** See {@link LocalFence#onRound}. */
+    void onQuorumInDoubt(NodeContact contact) {
+        cluster().ifPresent(cluster -> localFence.onRound(cluster, contact));
+        if (localFence.isDue()) {
+            advance();
+        }
     }
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
         RegisteredCluster cluster = cluster()
-                .filter(each -> context.isLeader() && each.needsReconciling())
+                .filter(each -> context.isLeader() && each.needsReconciling() && !localFence.isDue())
                 .orElse(null);
         Guard before = guard;
         guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
@@ -168,7 +205,7 @@ final class ClusterController {
         maintainSemiSync(cluster, view);
         if (!loop.isRunning()
                 && (cluster.isReparenting()
-                        || dueFailover(cluster, view).isPresent()
+                        || dueFailover(cluster, view, false).isPresent()
                         || !repairs(cluster, view).isEmpty())) {
             loop.start(cluster.monitoring().orElseThrow().servers().stream()
                     .filter(server ->
@@ -185,7 +222,7 @@ final class ClusterController {
 
     /** See {@link Query.Fence}. */
     String fence(long reparentId) {
-        return peerFence.fence(reparentId, loop.isRunning());
+        return localFence.fence(reparentId);
     }
 
     /** The cluster is no longer monitored, or this node no longer leads in the same term. */
@@ -226,6 +263,54 @@ final class ClusterController {
                 .map(step -> Blocker.parse(step.text()));
     }
 
+    /** Empty unless this node has demoted the master, and still has no quorum. */
+    Optional<Diagnosis> selfFenced() {
+        return cluster().flatMap(localFence::diagnosis);
+    }
+
+    // ---- self-fencing
+
+    private void observeForSelfFencing(
+            RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> result) {
+        Evidence evidence = tenure(cluster).evidence;
+        NodeContact contact = context.contact();
+        if (!server.equals(cluster.master().address())) {
+            evidence.observeReplica(server, probes.report(alias), result.received());
+        } else if (contact != null
+                && (result.value().state() == Outcome.State.OK || result.value().state() == Outcome.State.ERROR)) {
+            List<HostPort> promotable = SelfFence.promotable(
+                    cluster, context.state().pausedUntil(cluster), context.now().millis());
+            evidence.setSelfFencing(new MasterEvidence.SelfFencing(
+                    SelfFence.watched(promotable, probes.report(alias)),
+                    contact.nodes(),
+                    contact.hasNodeIn(Isolation.dataCentreOfMaster(cluster))));
+            // any node may propose this; the revision and the leader's barriers decide
+            if (localFence.mustReopen(cluster) && !isCommitting) {
+                dueFailover(cluster, ownView(cluster), true)
+                        .ifPresent(reopening -> commit(new Command.BeginReparent(
+                                alias,
+                                cluster.revision().value(),
+                                reopening,
+                                context.now().millis())));
+            }
+        }
+    }
+
+    /** See {@link Attempt#setSelfFencedAt}. The lease of a cut-off node ends with its quorum, or with the replicas' connections. */
+    private @Nullable Moment selfFencedAt(
+            RegisteredCluster cluster, Isolation isolation, Sample<Map<HostPort, ServerStatus>> replicas) {
+        Moment dead = tenure(cluster).deadSince;
+        return isolation.isRefusing()
+                ? replicas.sent()
+                : tenure(cluster)
+                        .evidence
+                        .detachedSince(replicas.value().keySet())
+                        .filter(detached -> dead != null)
+                        .map(detached ->
+                                Collections.max(List.of(detached, dead)).plus(Isolation.PROMOTION_DELAY))
+                        .orElse(null);
+    }
+
     // ---- the leader
 
     /** One round of the {@link AdminLoop}. */
@@ -238,18 +323,20 @@ final class ClusterController {
         Map<HostPort, ProbeResult> view =
                 Replicas.view(cluster, probes.names(cluster, statuses.value()), statuses.value());
         aliases().forEach(view::putIfAbsent);
-        Optional<Reparent> failover = dueFailover(cluster, view);
+        Optional<Reparent> failover = dueFailover(cluster, view, false);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.containsKey(cluster.master().address()));
         } else if (cluster.isReparenting()) {
             List<Action.Run> repairs = phase(cluster) == Reparent.Phase.REPOINTING ? repairs(cluster, view) : List.of();
             Execution current = execution(cluster);
+            Assessment assessment = assess(cluster, ownView(cluster));
+            current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), statuses));
             current.round(
                     new Round(
                             cluster,
                             statuses.with(view),
                             current.attempt(),
-                            DataLoss.of(evidence(cluster, ownView(cluster))),
+                            assessment.loss(),
                             context.state(),
                             tenure(cluster).deadStreak.holds(),
                             context.now()),
@@ -259,7 +346,7 @@ final class ClusterController {
             Map<HostPort, ProbeResult> probed = ownView(cluster);
             if (!repairs.isEmpty()) {
                 loop.act(cluster, repairs, (run, result) -> {}, () -> REPAIR_INTERVAL);
-            } else if (dueFailover(cluster, probed).isPresent()
+            } else if (dueFailover(cluster, probed, false).isPresent()
                     || !repairs(cluster, probed).isEmpty()) {
                 // the periodic probes are behind, or a server has not responded to the admin login
                 loop.sleep(RETRY_INTERVAL);
@@ -269,42 +356,64 @@ final class ClusterController {
         }
     }
 
-    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted master to itself. */
-    private Optional<Reparent> dueFailover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted or self-fenced one to itself. */
+    private Optional<Reparent> dueFailover(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, boolean isSelfFenced) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
         boolean isReachable = probe != null && probe.isReachable();
-        boolean isDead = current.deadStreak.heldFor(failoverDelay(cluster)) && isFresh(current.lastRound, ROUND_TTL);
-        boolean mayHaveRestarted = probe != null && !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
-        if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? mayHaveRestarted : isDead)) {
+        boolean isDead = isFresh(current.lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view);
+        boolean isReadOnly = probe != null && !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
+        if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? isReadOnly : isDead)) {
             return Optional.empty();
         }
         Assessment assessment = assess(cluster, view);
         if (probe != null && isReachable) {
             // the samples of a master are those in which it was writable
-            List<Step> outage = DataLoss.of(assessment.evidence()).positions().stream()
+            List<Step> outage = assessment.loss().positions().stream()
                     .limit(1)
                     .map(last -> new Step(
                             context.now().millis() - last.ageMillis(),
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayReopenMaster()
-                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only")
+            return assessment.mayReopenMaster(isSelfFenced)
+                    ? Optional.of(automatic(
+                                    cluster,
+                                    view,
+                                    probe.server().position(),
+                                    isSelfFenced
+                                            ? "a node without a quorum had demoted the master"
+                                            : "the master restarted read-only")
                             .with(outage))
                     : Optional.empty();
         }
         if (!(assessment.readiness() instanceof Readiness.Ready)) {
             return Optional.empty();
         }
-        DataLoss loss = DataLoss.of(assessment.evidence());
+        DataLoss loss = assessment.loss();
         GtidSet minimum = loss.minimum(cluster.policy().maxDataLossMillis()).orElse(GtidSet.NONE);
         return Optional.of(automatic(cluster, view, minimum, "the master did not respond")
                 .with(
                         loss.positions().isEmpty()
                                 ? List.of()
                                 : List.of(Execution.writesStopped(context.now(), master, loss))));
+    }
+
+    /** A master that hangs, or is cut off, has been silent for seconds when its replicas time out. These count towards the delay. */
+    private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        Streak dead = tenure(cluster).deadStreak;
+        if (!dead.heldFor(DEAD_CONFIRMATION)) {
+            return false;
+        }
+        Duration silent = Duration.ofMillis(assess(cluster, view).loss().deathMillis());
+        Duration untilReplicasNoticed =
+                silent.minus(context.moment().since(dead.since().orElseThrow()));
+        // replicas that lose the master much later than the nodes may only be reconnecting
+        boolean isOneFailure = untilReplicasNoticed.getSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
+        return dead.heldFor(failoverDelay(cluster))
+                || (isOneFailure && silent.compareTo(failoverDelay(cluster).plus(PROBE_TIMEOUT)) >= 0);
     }
 
     private Reparent automatic(
@@ -415,10 +524,19 @@ final class ClusterController {
     private Assessment assess(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
         boolean hasLostSemiSync =
                 cluster.policy().isAutomatic() && tenure(cluster).evidence.hasLostSemiSync();
+        List<MasterEvidence> evidence = evidence(cluster, view);
+        Sample<List<Report>> round = tenure(cluster).lastRound;
+        boolean isReachable = view.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
+                .isReachable();
+        NodeContact contact = round != null && !isReachable && isFresh(round, ROUND_TTL)
+                ? new NodeContact(round, context.voters())
+                : null;
         return new Assessment(
                 cluster,
                 view,
-                evidence(cluster, view),
+                evidence,
+                Isolation.of(cluster, evidence, contact),
+                probes.masterInterval(alias).toMillis(),
                 context.state().pausedUntil(cluster),
                 context.now().millis(),
                 hooks.contains(Hook.PRE_FAILOVER),

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.ReplicatedState;
@@ -37,6 +38,8 @@ final class Context {
     private long lastId;
     private long leaderTerm;
     private int voters = 1;
+    private @Nullable NodeContact contact;
+    private @Nullable NodeContact contactWithLeader;
 
     Context(Supplier<ReplicatedState> state) {
         this.state = state;
@@ -87,6 +90,22 @@ final class Context {
 
     int voters() {
         return voters;
+    }
+
+    void setContact(NodeContact latest) {
+        contact = latest;
+        contactWithLeader = latest.hasLeader() ? latest : contactWithLeader;
+    }
+
+    /** The last monitoring round; null before the first. */
+    @Nullable
+    NodeContact contact() {
+        return contact;
+    }
+
+    @Nullable
+    NodeContact lastContactWithLeader() {
+        return contactWithLeader;
     }
 
     void emit(Effect effect) {

@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
@@ -61,6 +62,7 @@ public final class Controller {
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks those that are configured on this node
+     * @param dataCentre of this node
      * @param isSameHost whether a host name refers to a server; must not block
      */
     public record Settings(
@@ -68,6 +70,7 @@ public final class Controller {
             Duration replicaInterval,
             Duration blankAfter,
             Set<Hook> hooks,
+            String dataCentre,
             BiPredicate<HostPort, String> isSameHost) {}
 
     /** A monitored cluster. */
@@ -116,7 +119,7 @@ public final class Controller {
         this.settings = settings;
         this.context = new Context(state);
         this.probes = new ProbeScheduler(context, settings, this::onProbe);
-        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound);
+        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumInDoubt);
     }
 
     /**
@@ -328,6 +331,10 @@ public final class Controller {
         }
     }
 
+    private void onQuorumInDoubt(NodeContact contact) {
+        clusters.keySet().forEach(alias -> control(alias, controller -> controller.onQuorumInDoubt(contact)));
+    }
+
     /** With many clusters, each waits for its periodic refresh: assessing it after each probe would delay the probes. */
     private void refreshSoon(String alias) {
         Entry entry = clusters.get(alias);
@@ -344,8 +351,8 @@ public final class Controller {
         Readiness readiness = ask(alias, ClusterController::readiness).orElse(null);
         Blocker waitingFor = ask(alias, ClusterController::waitingFor).orElse(null);
         ClusterStatus before = entry.status;
-        ClusterStatus status = entry.shown
-                .with(entry.cluster, waitingFor, readiness, monitor.revisionAge(alias))
+        ClusterStatus status = ask(alias, ClusterController::selfFenced)
+                .orElseGet(() -> entry.shown.with(entry.cluster, waitingFor, readiness, monitor.revisionAge(alias)))
                 .status(alias, readiness, before, context.now().wall());
         if (status.condition() != (before == null ? Condition.NONE : before.condition())) {
             context.log(

@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
@@ -19,6 +20,7 @@ import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -36,6 +38,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -179,13 +182,26 @@ final class Monitor {
     private final Duration blankAfter;
     private final ProbeScheduler probes;
     private final Listener listener;
+    private final Consumer<NodeContact> onQuorumInDoubt;
     private final Map<String, Progress> clusters = new LinkedHashMap<>();
     /** The start of the next round; null for at once. */
     private @Nullable Moment roundAt;
 
+    /** Earlier rounds compare no cluster, and only check the quorum; null for at once. */
+    private @Nullable Moment compareAt;
+
     private boolean isRoundRunning;
 
-    Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
+    /**
+     * @param onQuorumInDoubt gets each round that lacks the leader or a majority, and the next one
+     */
+    Monitor(
+            Context context,
+            Duration blankAfter,
+            ProbeScheduler probes,
+            Listener listener,
+            Consumer<NodeContact> onQuorumInDoubt) {
+        this.onQuorumInDoubt = onQuorumInDoubt;
         this.context = context;
         this.blankAfter = blankAfter;
         this.probes = probes;
@@ -215,6 +231,7 @@ final class Monitor {
     /** A new leader counts rounds again, and at once. */
     void onLeadershipChanged() {
         roundAt = null;
+        compareAt = null;
         for (Progress progress : clusters.values()) {
             if (!progress.diagnosis.verdict().equals(HEALTHY) || progress.isDifferent) {
                 progress.changedAt = context.moment();
@@ -244,7 +261,7 @@ final class Monitor {
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
         clusters.values().stream()
-                .filter(Progress::isDue)
+                .filter(progress -> context.hasCome(compareAt) && progress.isDue())
                 .sorted(Comparator.comparing((Progress each) -> each.reported.isEmpty())
                         .thenComparing(Progress::turn))
                 .limit(MAX_COMPARED)
@@ -260,6 +277,12 @@ final class Monitor {
     private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
         isRoundRunning = false;
         roundAt = context.moment().plus(INTERVAL); // in case of an exception
+        NodeContact before = context.contact();
+        NodeContact contact = new NodeContact(round, context.voters());
+        context.setContact(contact);
+        if (!contact.hasLeader() || (before != null && !before.hasLeader())) {
+            onQuorumInDoubt.accept(contact);
+        }
         noteChanges(round.value());
         requested.forEach((alias, cluster) -> {
             Progress progress = clusters.get(alias);
@@ -270,7 +293,16 @@ final class Monitor {
                 context.runFor(alias, () -> evaluate(progress, round));
             }
         });
-        roundAt = context.moment().plus(pauseAfter(round));
+        Moment next = context.moment().plus(pauseAfter(round));
+        if (compareAt == null || !compareAt.isAfter(round.sent())) {
+            compareAt = next;
+        }
+        // self-fencing must notice a lost quorum in time
+        boolean mayFence = clusters.values().stream().anyMatch(progress -> SelfFence.appliesTo(progress.cluster));
+        roundAt = mayFence
+                ? Collections.min(
+                        List.of(next, context.moment().plus(contact.hasLeader() ? FOLLOWER_INTERVAL : INTERVAL)))
+                : next;
     }
 
     private Duration pauseAfter(Sample<?> round) {

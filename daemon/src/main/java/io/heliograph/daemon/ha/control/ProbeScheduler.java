@@ -147,6 +147,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
+        /** Whether self-fencing needs fresh probes of all its servers. */
+        private boolean isWithoutQuorum;
 
         Cluster(RegisteredCluster registered) {
             this.registered = registered;
@@ -258,7 +260,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
         List<DueProbe> due = new ArrayList<>();
         clusters.forEach((alias, cluster) -> {
-            if (cluster.isOverdue || Math.floorMod(alias.hashCode() - ticks, turns) == 0 || !cluster.isStable()) {
+            if (cluster.isOverdue
+                    || Math.floorMod(alias.hashCode() - ticks, turns) == 0
+                    || !cluster.isStable()
+                    || cluster.isWithoutQuorum) {
                 cluster.isOverdue = false;
                 cluster.servers.forEach(target -> addIfDue(cluster, target, due));
             }
@@ -270,8 +275,21 @@ final class ProbeScheduler implements ClusterController.Probes {
         due.stream().limit(free).forEach(this::start);
     }
 
-    /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
-    Duration masterInterval(String alias) {
+    @Override
+    public void setWithoutQuorum(String alias, boolean isWithoutQuorum) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster != null) {
+            cluster.isWithoutQuorum = isWithoutQuorum;
+        }
+    }
+
+    @Override
+    public @Nullable Moment pendingSince(HostPort server) {
+        return inFlight.get(targets.get(server));
+    }
+
+    @Override
+    public Duration masterInterval(String alias) {
         Cluster cluster = clusters.get(alias);
         return cluster == null || cluster.isStable() ? TICK.multipliedBy(turns) : MASTER_INTERVAL;
     }
@@ -302,6 +320,11 @@ final class ProbeScheduler implements ClusterController.Probes {
             // thousands of clusters can wait for their new masters, and these probes cannot reveal one
             long longest = target.isUnreachable() ? MAX_MASTER_INTERVAL.toNanos() : normal;
             interval = Math.max(interval, Math.min(longest, lastUrgentServers * PROBE_COST.toNanos()));
+        }
+        if (cluster.isWithoutQuorum) {
+            long affordable = Math.max(URGENT_INTERVAL.toNanos(), targets.size() * PROBE_COST.toNanos());
+            normal = Math.min(MASTER_INTERVAL.toNanos(), affordable);
+            interval = Math.min(interval, normal);
         }
         Moment before = target.probedAt;
         long since = before == null ? interval : context.moment().since(before).toNanos();
@@ -498,6 +521,10 @@ final class ProbeScheduler implements ClusterController.Probes {
                 context.runFor(alias, () -> results.put(alias, report(alias)));
             }
         });
+        Set<HostPort> unreachable = targets.values().stream()
+                .filter(Target::isUnreachable)
+                .map(target -> target.address)
+                .collect(Collectors.toSet());
         return new Report(
                 settings.kinds(),
                 differences,
@@ -505,7 +532,10 @@ final class ProbeScheduler implements ClusterController.Probes {
                 named,
                 results,
                 deadMasters,
-                settings.hooks().contains(Hook.PRE_FAILOVER));
+                settings.hooks().contains(Hook.PRE_FAILOVER),
+                unreachable,
+                context.isLeader(),
+                settings.dataCentre());
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

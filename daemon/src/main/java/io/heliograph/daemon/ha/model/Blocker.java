@@ -57,6 +57,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         HOOK_VETO(true),
         ASYNCHRONOUS(false),
         SPLIT_BRAIN(false),
+        UNFENCED(false),
         /** A running switchover or failover waits for a server. */
         WAITING(false),
 

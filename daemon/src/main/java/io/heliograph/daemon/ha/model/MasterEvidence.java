@@ -11,13 +11,30 @@ import java.util.List;
  * @param aliveMillis its last sign of life, an error included; {@link ServerHistory#NEVER} for none
  * @param silentMillis when the first probe after that sign of life was sent
  * @param downBefore replicas that were already unreachable while the master still responded
+ * @param selfFencing as of that sign of life
  */
-public record MasterEvidence(List<Position> positions, long aliveMillis, long silentMillis, List<HostPort> downBefore) {
+public record MasterEvidence(
+        List<Position> positions,
+        long aliveMillis,
+        long silentMillis,
+        List<HostPort> downBefore,
+        SelfFencing selfFencing) {
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
      */
     public record Position(long ageMillis, GtidSet gtids) {}
+
+    /**
+     * What a node that is cut off together with the master will do.
+     *
+     * @param replicas it demotes the master unless all of these receive from it; empty if it never does
+     * @param nodes the number of voters that responded
+     * @param hasLocalNode whether one of them was in the master's data centre
+     */
+    public record SelfFencing(List<HostPort> replicas, int nodes, boolean hasLocalNode) {
+        public static final SelfFencing NONE = new SelfFencing(List.of(), 0, false);
+    }
 
     /** Adds the time that has passed since the node computed the ages. */
     public MasterEvidence olderBy(long millis) {
@@ -27,6 +44,7 @@ public record MasterEvidence(List<Position> positions, long aliveMillis, long si
                         .toList(),
                 aliveMillis + millis,
                 silentMillis + millis,
-                downBefore);
+                downBefore,
+                selfFencing);
     }
 }

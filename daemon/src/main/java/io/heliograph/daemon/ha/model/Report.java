@@ -16,6 +16,9 @@ import java.util.Set;
  * @param clusters probe results by alias, for the requested clusters
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
  * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on it
+ * @param unreachable the servers that did not respond to its last probe
+ * @param isLeader whether it leads the group
+ * @param dataCentre its {@code node.data-centre}
  */
 public record Report(
         Set<Monitoring.Kind> kinds,
@@ -24,7 +27,10 @@ public record Report(
         Map<String, HostPort> named,
         Map<String, Map<HostPort, ProbeResult>> clusters,
         Map<String, MasterEvidence> deadMasters,
-        boolean hasPreFailoverHook) {
+        boolean hasPreFailoverHook,
+        Set<HostPort> unreachable,
+        boolean isLeader,
+        String dataCentre) {
 
     /** Adds the time that the request has taken to every age. */
     public Report olderBy(long millis) {
@@ -36,6 +42,16 @@ public record Report(
         });
         Map<String, MasterEvidence> evidence = new HashMap<>(deadMasters);
         evidence.replaceAll((alias, each) -> each.olderBy(millis));
-        return new Report(kinds, differences, changed, named, older, evidence, hasPreFailoverHook);
+        return new Report(
+                kinds,
+                differences,
+                changed,
+                named,
+                older,
+                evidence,
+                hasPreFailoverHook,
+                unreachable,
+                isLeader,
+                dataCentre);
     }
 }

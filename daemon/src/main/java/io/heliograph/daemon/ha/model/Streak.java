@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.model;
 
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Measures for how long something has been true, from evidence alone: time in which nothing was sampled proves nothing. */
@@ -20,6 +21,11 @@ public final class Streak {
         return first != null
                 && last != null
                 && last.sent().since(first.received()).compareTo(duration) >= 0;
+    }
+
+    /** When the first sample of the streak was received; empty if it does not hold. */
+    public Optional<Moment> since() {
+        return Optional.ofNullable(first).map(Sample::received);
     }
 
     public boolean holds() {

@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  *
  * @param view the latest result of each server, with errant transactions
  * @param evidence of each node that cannot reach the master; otherwise this node's
+ * @param isolation whether the master may be isolated, and what would fence it
+ * @param probeIntervalMillis between two probes of the master
  * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
  * @param millis the wall clock, for pauses, maintenance and the cooldown
  * @param hasHook whether a pre-failover hook runs first, and so fences the master
@@ -31,6 +33,8 @@ public record Assessment(
         RegisteredCluster cluster,
         Map<HostPort, ProbeResult> view,
         List<MasterEvidence> evidence,
+        Isolation isolation,
+        long probeIntervalMillis,
         long pausedUntil,
         long millis,
         boolean hasHook,
@@ -53,7 +57,8 @@ public record Assessment(
         } else if (safe.isEmpty()) {
             blockers.add(tooMuchLoss(eligible));
         }
-        (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
+        (isAsynchronous() ? confirmAsynchronous().or(this::confirmSelfFencing) : confirmSemiSync())
+                .ifPresent(blockers::add);
         if (!blockers.isEmpty()) {
             // no blocker may hide this: the operator is about to stop the server
             replicas()
@@ -74,19 +79,19 @@ public record Assessment(
     }
 
     /**
-     * Whether the master has restarted read-only, and may be made writable again. That replaces no server, so that maintenance and the
+     * Whether the master is read-only because it has restarted or was self-fenced, and may be made writable again. That replaces no server, so that maintenance and the
      * cooldown do not prevent it; a pause does.
      */
-    public boolean mayReopenMaster() {
+    public boolean mayReopenMaster(boolean isSelfFenced) {
         ProbeResult master = at(master());
-        boolean hasRestarted = master.isReachable()
+        boolean hasRestarted = Replicas.known(cluster, master())
+                .filter(known -> !known.run().isEmpty()
+                        && !known.run().equals(master.server().run()))
+                .isPresent();
+        return (hasRestarted || isSelfFenced)
+                && master.isReachable()
                 && !master.writable()
                 && master.source() == null
-                && Replicas.known(cluster, master())
-                        .filter(known -> !known.run().isEmpty()
-                                && !known.run().equals(master.server().run()))
-                        .isPresent();
-        return hasRestarted
                 && pausedUntil <= millis
                 && Replicas.rival(cluster, view, server -> false).isEmpty()
                 // replicas of a server that is gone suggest that an operator had promoted it
@@ -176,6 +181,10 @@ public record Assessment(
 
     // ---- data loss
 
+    public DataLoss loss() {
+        return DataLoss.of(evidence, isolation);
+    }
+
     private boolean isAsynchronous() {
         return cluster.policy().maxDataLossMillis() > 0;
     }
@@ -183,7 +192,7 @@ public record Assessment(
     /** While the master responds, a replica fails only if it is proven to be too far behind: its last probe can be seconds old. */
     private boolean isWithinLossLimit(HostPort server) {
         long limit = cluster.policy().maxDataLossMillis();
-        DataLoss loss = DataLoss.of(evidence);
+        DataLoss loss = loss();
         return !isAsynchronous()
                 || (at(master()).isReachable()
                         ? !loss.lacksOlderThan(
@@ -198,7 +207,7 @@ public record Assessment(
         HostPort best = eligible.stream()
                 .min(Comparator.comparingLong(ranking::missingTransactions).thenComparing(ranking))
                 .orElseThrow();
-        DataLoss loss = DataLoss.of(evidence);
+        DataLoss loss = loss();
         ServerStatus status = at(best).server();
         String cause = loss.positions().isEmpty()
                 ? "no node has probed the master since it started, so that the data loss is unknown"
@@ -277,7 +286,7 @@ public record Assessment(
 
     /**
      * With asynchronous replication, no replica may be connected, and a majority must be reachable. A replica does not count if it is in
-     * maintenance or was down before the master; one that vanished with the master may be on its side of a partition.
+     * maintenance or was down before the master; one that vanished with the master may be on its side of a partition, which matters unless something fences the master.
      */
     private Optional<Blocker> confirmAsynchronous() {
         List<HostPort> counted = replicas()
@@ -287,7 +296,7 @@ public record Assessment(
                 .toList();
         List<HostPort> vanished =
                 counted.stream().filter(server -> !at(server).isReachable()).toList();
-        if (!hasHook && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
+        if (!canBeFenced() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     vanished.get(0),
@@ -301,6 +310,32 @@ public record Assessment(
         return counted.stream()
                 .flatMap(server -> stillConnected(server).stream())
                 .findFirst();
+    }
+
+    private boolean canBeFenced() {
+        // without declared data centres, a node that has vanished together with the master is taken to be beside it
+        return hasHook
+                || isolation.isRefusing()
+                || isolation.before().hasLocalNode()
+                || (isolation.isWithNode() && Isolation.dataCentreOfMaster(cluster) == null);
+    }
+
+    /** A node that is cut off with the master does not learn that a pause or maintenance has ended, or that a replica is back. */
+    private Optional<Blocker> confirmSelfFencing() {
+        boolean isWatched = isolation.before().replicas().stream()
+                .anyMatch(server -> at(server).isReachable());
+        return hasHook
+                        || isolation.isRefusing()
+                        || !isolation.isWithNode()
+                        || isWatched
+                        || !cluster.policy().isAutomatic()
+                ? Optional.empty()
+                : Optional.of(new Blocker(
+                        Blocker.Kind.UNFENCED,
+                        master(),
+                        master() + " may still accept writes: it was cut off together with a node during a pause or"
+                                + " maintenance, or while these replicas were down, so that the node does not demote it. Fence it first",
+                        Replicas.force(cluster)));
     }
 
     private boolean isDirectOrDetached(HostPort server) {
@@ -344,15 +379,14 @@ public record Assessment(
                 .count();
         boolean isUnconfirmed = near > 0
                 && (isAsynchronous()
-                        ? !hasHook && 2 * near >= live.size()
+                        ? (!canBeFenced() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
         if (isUnconfirmed || candidates.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
             warnings.add("if the master's whole data centre, "
                     + placement.dataCentres().get(master()) + ", fails, there is no automatic failover");
         }
-        if (isAsynchronous() && !hasHook) {
-            warnings.add(
-                    "a master that is cut off from the nodes keeps accepting writes, which are lost: no pre-failover hook fences it");
+        if (isAsynchronous()) {
+            warnings.addAll(fencingWarnings());
         }
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
             if (!at(server).server().isPromotable() || !at(server).errant().isEmpty()) {
@@ -366,6 +400,27 @@ public record Assessment(
                                 ? stoppingBlocksWrites(server)
                                 : server + " is still a semi-sync replica: do not stop it until this warning has gone");
             }
+        }
+        return warnings;
+    }
+
+    private List<String> fencingWarnings() {
+        List<String> warnings = new ArrayList<>();
+        String dataCentre = Isolation.dataCentreOfMaster(cluster);
+        if (!hasHook && !isolation.before().hasLocalNode()) {
+            warnings.add(
+                    dataCentre == null
+                            ? "nothing is known to fence an isolated master, whose writes would be lost: declare the data centre of "
+                                    + master() + ", in which a node must run, or set hooks.pre-failover"
+                            : "nothing can fence an isolated master, whose writes would be lost: no node with node.data-centre "
+                                    + dataCentre + " responds, and hooks.pre-failover is not set");
+        }
+        // the replicas can lack the master's last sample
+        long needed = SelfFence.TIMEOUT.toMillis() + 2 * probeIntervalMillis;
+        if (cluster.policy().maxDataLossMillis() < needed) {
+            warnings.add(
+                    "if the master fails together with a node, the failover can be blocked: self-fencing needs a maximum data loss of "
+                            + DataLoss.seconds(needed));
         }
         return warnings;
     }

@@ -35,6 +35,8 @@ public final class Attempt {
     final Streak fencedByPeers = new Streak();
     /** The peers have been asked to fence the old master. */
     final Streak fencingThroughPeers = new Streak();
+    /** No reachable replica receives from the old master. */
+    final Streak receiversStopped = new Streak();
     /** Too few replicas acknowledge the commits of the new master. */
     final Streak lacksAcks = new Streak();
     /** Every server replicates from the new master. */
@@ -64,6 +66,10 @@ public final class Attempt {
 
     @Nullable
     HostPort beingFenced;
+
+    /** From then on, the old master is dead, or a node without a quorum has demoted it; null if the probes cannot tell. */
+    @Nullable
+    Moment selfFencedAt;
 
     int clientChecks;
     boolean hasEnabledEvents;
@@ -171,6 +177,10 @@ public final class Attempt {
      */
     public void setBeingFenced(@Nullable HostPort server) {
         beingFenced = server;
+    }
+
+    public void setSelfFencedAt(@Nullable Moment moment) {
+        selfFencedAt = moment;
     }
 
     public void setDisabledEvents(Set<String> events) {

@@ -13,10 +13,11 @@ import java.util.Optional;
  *
  * @param positions the master's GTID positions, newest first
  * @param deathMillis the master accepted no write after this time, unless it is isolated rather than dead
+ * @param unfencedMillis if it is isolated, it may have accepted writes for this much longer
  */
-public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
+public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis, long unfencedMillis) {
 
-    public static DataLoss of(List<MasterEvidence> evidence) {
+    public static DataLoss of(List<MasterEvidence> evidence, Isolation isolation) {
         long alive =
                 evidence.stream().mapToLong(MasterEvidence::aliveMillis).min().orElse(0);
         // a node that lost the master before another one's last sign of life was only cut off
@@ -30,15 +31,16 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
                         .flatMap(each -> each.positions().stream())
                         .sorted(Comparator.comparingLong(MasterEvidence.Position::ageMillis))
                         .toList(),
-                death);
+                death,
+                isolation.unfencedMillis());
     }
 
-    /** The period before the master's death whose writes a replica may lack; empty if it has none of the known positions. */
+    /** The period whose writes a replica may lack; empty if it has none of the known positions. */
     Optional<Long> millis(ServerStatus replica) {
         return positions.stream()
                 .filter(each -> replica.retrieved().contains(each.gtids()))
                 .findFirst()
-                .map(each -> Math.max(0, each.ageMillis() - deathMillis));
+                .map(each -> Math.max(0, each.ageMillis() - deathMillis) + unfencedMillis);
     }
 
     /** Whether a replica lacks a transaction that the master had this long ago. */
@@ -52,7 +54,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
     /** The oldest position that a candidate may have to lose at most {@code limitMillis}; empty if none is recent enough. */
     public Optional<GtidSet> minimum(long limitMillis) {
         return positions.stream()
-                .filter(each -> each.ageMillis() - deathMillis <= limitMillis)
+                .filter(each -> each.ageMillis() - deathMillis + unfencedMillis <= limitMillis)
                 .reduce((newer, older) -> older)
                 .map(MasterEvidence.Position::gtids);
     }

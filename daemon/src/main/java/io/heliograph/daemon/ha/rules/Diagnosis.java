@@ -50,6 +50,25 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         return new Diagnosis(Verdict.keep(condition), master, condition.advice(cluster.alias(), master), "");
     }
 
+    /** For a master that this node has demoted, while it has no quorum. */
+    public static Diagnosis selfFenced(RegisteredCluster cluster, HostPort unconfirmed) {
+        HostPort master = cluster.master().address();
+        return new Diagnosis(
+                new Verdict(
+                        null,
+                        Condition.MASTER_READ_ONLY,
+                        master + " was demoted, because " + selfFencingCause(unconfirmed)),
+                master,
+                "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
+                        + " node has promoted a replica, run "
+                        + Condition.MASTER_READ_ONLY.command(cluster.alias(), master),
+                "");
+    }
+
+    public static String selfFencingCause(HostPort unconfirmed) {
+        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from it";
+    }
+
     /** For a cluster with a running reparent. */
     public static Diagnosis running(RegisteredCluster cluster) {
         boolean isFailover = Objects.requireNonNull(cluster.reparentOrNull()).isFailover();

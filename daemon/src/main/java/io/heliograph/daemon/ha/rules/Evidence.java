@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
@@ -12,6 +13,8 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,6 +68,10 @@ public final class Evidence {
     private final List<Sample<GtidSet>> positions = new ArrayList<>();
     private final Map<HostPort, Replica> replicas = new HashMap<>();
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
+    /** When each replica was first seen without a connection that could lead to the master. */
+    private final Map<HostPort, Moment> detachedSince = new HashMap<>();
+
+    private MasterEvidence.SelfFencing selfFencing = MasterEvidence.SelfFencing.NONE;
     private Streak withoutSemiSync = new Streak();
     private @Nullable Moment alive;
     private @Nullable Moment silent;
@@ -105,6 +112,34 @@ public final class Evidence {
                 observeMaster(cluster, probe.with(status));
             }
         }
+    }
+
+    /**
+     * Records a replica's probe for self-fencing.
+     *
+     * @param view includes that probe
+     */
+    public void observeReplica(HostPort server, Map<HostPort, ProbeResult> view, Moment received) {
+
+        HostPort top = Replicas.topOf(server, view);
+        if (top.equals(master)
+                || !view.getOrDefault(top, ProbeResult.NOT_PROBED).isReachable()) {
+            detachedSince.remove(server);
+        } else {
+            detachedSince.putIfAbsent(server, received);
+        }
+    }
+
+    /** Call for each sign of life of the master: a node that is cut off together with it learns nothing later. */
+    public void setSelfFencing(MasterEvidence.SelfFencing current) {
+        selfFencing = current;
+    }
+
+    /** Since when none of these replicas can have received from the master; empty if one may still do so. */
+    public Optional<Moment> detachedSince(Collection<HostPort> servers) {
+        return detachedSince.keySet().containsAll(servers)
+                ? servers.stream().map(detachedSince::get).max(Comparator.naturalOrder())
+                : Optional.empty();
     }
 
     private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {
@@ -149,7 +184,8 @@ public final class Evidence {
                         .filter(each -> lastAlive != null
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE)))
                         .map(Map.Entry::getKey)
-                        .toList());
+                        .toList(),
+                selfFencing);
     }
 
     /** Whether the master's commits did not wait for enough ACKs in its last probe. */

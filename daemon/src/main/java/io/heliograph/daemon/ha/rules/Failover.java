@@ -81,6 +81,7 @@ final class Failover {
                 this::catchUpFromDonor,
                 this::drainCandidate,
                 this::fenceIsolatedMaster,
+                this::awaitSelfFencing,
                 this::runPrePromoteHook,
                 this::publishCandidate);
     }
@@ -146,11 +147,13 @@ final class Failover {
 
     /** With semi-sync, this is what fences the old master: no commit gets its ACK any more. */
     private List<Action> stopReceivers() {
-        return reachableReplicas()
+        List<Action> stops = reachableReplicas()
                 .filter(server ->
                         Replicas.isReceiverStarted(round.at(server)) && !round.mayStayBelow(server, donors::contains))
                 .flatMap(server -> stopReceiver(server).stream())
                 .toList();
+        round.attempt().receiversStopped.observe(round.sample(), stops.isEmpty());
+        return stops;
     }
 
     private List<Action> stopReceiver(HostPort server) {
@@ -277,6 +280,20 @@ final class Failover {
         boolean isOver = attempt.fencedByPeers.heldFor(PROXY_DRAIN_TIME)
                 || (!attempt.pendingFence.isEmpty() && attempt.fencingThroughPeers.heldFor(FENCING_TIMEOUT));
         return !isAutomatic() || !mayLoseData() || isOver ? List.of() : List.of(new Action.FenceThroughPeers());
+    }
+
+    /** Gives a node that is cut off together with the master the time to demote it; see {@link SelfFence}. */
+    private List<Action> awaitSelfFencing() {
+        Attempt attempt = round.attempt();
+        boolean isOver = attempt.receiversStopped.heldFor(Isolation.PROMOTION_DELAY)
+                || (attempt.selfFencedAt != null
+                        && !attempt.selfFencedAt.isAfter(round.sample().sent()));
+        return isOver
+                        || !SelfFence.appliesTo(cluster)
+                        || round.isReachable(master)
+                        || attempt.hooks().hasPreFailoverSucceeded(reparent)
+                ? List.of()
+                : Round.await(master, "may be isolated, and a node beside it needs a moment to demote it", "");
     }
 
     /** Without the hook, a master that has returned writable, but lacks transactions, is fenced only after the publication. */
@@ -502,9 +519,15 @@ final class Failover {
                 && reparent.semiSync().requiredAcks() > 0
                 && (isAutomatic() || (cluster.policy().isAutomatic() && areSemiSyncReplicasVerified()));
         if (!isProven && !round.isReachable(master)) {
+            long unfenced = round.loss().unfencedMillis();
             parts.add(round.loss()
                     .millis(promoted)
-                    .map(millis -> "writes of the last " + DataLoss.seconds(millis) + " before the failure may be lost")
+                    .map(millis -> "writes of the last " + DataLoss.seconds(millis - unfenced)
+                            + " before the failure may be lost"
+                            + (unfenced == 0
+                                    ? ""
+                                    : ", and of " + DataLoss.seconds(unfenced)
+                                            + " after it if the master was only cut off"))
                     .orElse("an unknown period of writes before the failure may be lost"));
         }
         return String.join("; ", parts);

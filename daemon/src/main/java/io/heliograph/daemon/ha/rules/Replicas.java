@@ -121,6 +121,19 @@ public final class Replicas {
         return replica.server().sources().stream().anyMatch(ServerStatus.Source::isApplying);
     }
 
+    /** Follows the connected receivers upwards from a server, to the first one that is not connected or not reachable. */
+    static HostPort topOf(HostPort server, Map<HostPort, ProbeResult> view) {
+        HostPort top = server;
+        for (int hops = 0; hops < view.size(); hops++) {
+            ProbeResult at = view.get(top);
+            if (at == null || !at.isConnected() || at.source() == null) {
+                break;
+            }
+            top = at.source();
+        }
+        return top;
+    }
+
     /** Whether a server has applied its whole relay log. */
     static boolean isDrained(ProbeResult replica) {
         return replica.server().executed().contains(replica.server().retrieved());

@@ -101,6 +101,7 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.replicaInterval(),
                         settings.blankAfter(),
                         settings.hooks().keySet(),
+                        settings.dataCentre(),
                         this::isSameHost));
         this.loop = new EventLoop(controller::step, this::perform, this::leadership);
         this.reportQuery = new GroupQuery<>(

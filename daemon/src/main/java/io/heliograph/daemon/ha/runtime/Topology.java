@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Topology implements AutoCloseable {
 
-    /**
+    /** @param dataCentre of this node
      * @param probes connections to database servers by type; this node does not probe clusters of other types
      * @param replication the replication user for a cluster's alias; null for none
      * @param replicaInterval between two probes of a replica
@@ -51,6 +51,7 @@ public final class Topology implements AutoCloseable {
      * @param hooks the programs that are configured
      */
     public record Settings(
+            String dataCentre,
             Map<Monitoring.Kind, DatabaseProbe> probes,
             Function<String, @Nullable ReplicationLogin> replication,
             Duration replicaInterval,

@@ -116,7 +116,17 @@ class MonitorTest {
                 malformed,
                 (alias, valid) -> Map.of(
                         DB1, valid.get(DB1), DB2, valid.get(DB2).with((ServerStatus) null), DB3, valid.get(DB3)));
-        return new Report(Set.of(Monitoring.Kind.MYSQL), differences, changed, named, clusters, Map.of(), false);
+        return new Report(
+                Set.of(Monitoring.Kind.MYSQL),
+                differences,
+                changed,
+                named,
+                clusters,
+                Map.of(),
+                false,
+                Set.of(),
+                false,
+                "dc1");
     }
 
     private ClusterStatus status() {

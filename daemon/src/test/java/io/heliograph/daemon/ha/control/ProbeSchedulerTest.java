@@ -324,7 +324,17 @@ class ProbeSchedulerTest {
         Set<String> orders = Set.of("orders");
         node.complete(
                 node.pending(Call.AskPeers.class).get(0),
-                List.of(new Report(Set.of(), orders, orders, Map.of("orders", DB2), Map.of(), Map.of(), false)));
+                List.of(new Report(
+                        Set.of(),
+                        orders,
+                        orders,
+                        Map.of("orders", DB2),
+                        Map.of(),
+                        Map.of(),
+                        false,
+                        Set.of(),
+                        false,
+                        "dc1")));
         runFor(2);
         assertThat(report().changed()).isEmpty();
         assertThat(report().differences()).isEmpty();

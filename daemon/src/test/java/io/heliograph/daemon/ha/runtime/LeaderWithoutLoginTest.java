@@ -43,7 +43,7 @@ class LeaderWithoutLoginTest {
                 node.state.machine(),
                 node.masters,
                 new Topology.Settings(
-                        probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, Map.of(), Duration.ZERO),
+                        "dc1", probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, Map.of(), Duration.ZERO),
                 new NamedServers(node.state.machine()::state),
                 cluster -> List.of());
     }

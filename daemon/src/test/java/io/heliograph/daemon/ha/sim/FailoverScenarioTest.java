@@ -463,9 +463,33 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_semi_sync_master_freezes_then_its_silence_counts_towards_the_failover_delay() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.run(45_000);
+
+        db1.freeze();
+
+        sim.expect("a replica is promoted", 5_300, () -> db2.isWritable() || last.isWritable());
+    }
+
+    @Test
+    void when_the_replicas_reconnect_to_a_master_that_the_nodes_lost_long_ago_then_there_is_no_failover() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.applications.isIdle = true;
+        sim.network.cut(List.of(Network.host(db1)), List.of(0, 1, 2));
+        sim.run(20_000);
+
+        List.of(db2, last).forEach(SimServer::stopReplication);
+        sim.run(1_300);
+        List.of(db2, last).forEach(SimServer::startReplication);
+
+        sim.expectAlways("no failover begins", 10_000, () -> !sim.cluster().isReparenting());
+    }
+
+    @Test
     void when_an_isolated_master_keeps_writing_then_readiness_has_warned_and_the_loss_is_reported() {
-        start(Setup.asynchronous(MYSQL, 3));
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("no pre-failover hook"));
+        start(Setup.asynchronous(MYSQL, 3).undeclaredNodes());
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("nothing can fence"));
         Runnable heal = isolateMasterWithApplication();
         sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
         assertThat(stepTypes()).contains(Step.Type.DATA_LOSS);

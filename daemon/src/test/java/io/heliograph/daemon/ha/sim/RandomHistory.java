@@ -29,7 +29,9 @@ final class RandomHistory {
 
     RandomHistory(long seed) {
         random = new SplittableRandom(seed).split();
-        sim = new Simulation(seed, withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET)));
+        Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
+        setup.hasDeclaredNodes = seed % 4 != 0;
+        sim = new Simulation(seed, setup);
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
     }

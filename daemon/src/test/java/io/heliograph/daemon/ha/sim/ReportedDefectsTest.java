@@ -51,14 +51,18 @@ class ReportedDefectsTest extends Scenario {
     }
 
     @Test
-    void when_a_replica_vanishes_together_with_the_master_then_only_a_hook_allows_the_failover() {
-        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0));
+    void
+            when_a_replica_vanishes_together_with_a_master_that_has_no_node_beside_it_then_only_a_hook_allows_the_failover() {
+        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).undeclaredNodes());
         assertThat(ready().warnings()).anyMatch(warning -> warning.contains("whole data centre"));
         sim.network.isolateDataCentre(0);
         expectNoPromotion(20_000);
         assertThat(blocker().server()).isEqualTo(db2.address());
 
-        start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
+        start(Setup.asynchronous(MYSQL, 3)
+                .dataCentre(2, 0)
+                .undeclaredNodes()
+                .hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
         assertThat(ready().warnings()).isEmpty();
         sim.network.isolateDataCentre(0);
         expectMaster(last, 20_000);

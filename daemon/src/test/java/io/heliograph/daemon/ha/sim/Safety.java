@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Exemptions of the design</h2>
  *
- * S1 to S4 bind automatic actions. A manual or forced failover may lose writes, but must report that. With a loss limit, an isolated
- * master that no hook fences may keep acknowledging writes; readiness must warn of that, and the timeline must report a loss.
+ * S1 to S4 bind automatic actions. A manual or forced failover may lose writes, but must report that. With a loss limit, an isolated master that neither a hook nor a node fences may keep acknowledging writes; readiness must warn of that, and the timeline must report a loss.
  *
  * <h2>Further exemptions</h2>
  *
@@ -50,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  *       The server then counts as a replaced master.
  *   <li>During a pause, the leader still turns the ACKs of semi-sync replicas on and off: otherwise restarting the replicas would block
  *       every commit.
+ *   <li>A node counts as able to fence the master after {@link #SELF_FENCE_MILLIS} in which it has reached it without a fault, has known
+ *       neither a pause nor a maintenance, and has not seen its self-fence undone.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  * </ol>
  */
@@ -57,6 +58,7 @@ final class Safety {
 
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
+    private static final long SELF_FENCE_MILLIS = 13_000;
 
     /**
      * A write that an application was told has succeeded.
@@ -79,6 +81,18 @@ final class Safety {
 
     /** When the log last stopped naming each server as the one that may be writable. */
     private final long[] supersededAt = new long[SimServers.MAX_SERVERS];
+
+    /** Since when each node could have fenced each server. */
+    private final long[][] fenceableSince = new long[Network.DATA_CENTRES][SimServers.MAX_SERVERS];
+
+    /** Whether each node has fenced a master since it last had a quorum. */
+    private final boolean[] hasSelfFenced = new boolean[Network.DATA_CENTRES];
+
+    /** When each node last had contact with a node that is declared in its master's data centre, or could not probe that master. */
+    private final long[] localNodeSeenAt = new long[Network.DATA_CENTRES];
+
+    /** When each node last missed a replica of its master. */
+    private final long[] missedReplicaAt = new long[Network.DATA_CENTRES];
 
     /** The server that was made the master last; null for {@code db1} at the start. */
     private @Nullable SimServer current;
@@ -118,10 +132,48 @@ final class Safety {
         } else if (!current().has(transaction)) {
             lostWrites++;
             Reparent.Kind kind = replaced.get(server);
-            boolean isFenced = isProtected || sim.setup.hasFencingHook();
+            boolean isFenced = isProtected || sim.setup.hasFencingHook() || canBeFencedByNode(server);
             sim.check(
                     (kind == null || kind.isFailover()) && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
                     "S1: " + server + " acknowledges a write after " + current() + " has replaced it");
+        }
+    }
+
+    private boolean canBeFencedByNode(SimServer server) {
+        return sim.setup.requiredAcks == 0
+                && Arrays.stream(fenceableSince)
+                        .anyMatch(since -> sim.now() - since[server.index()] > SELF_FENCE_MILLIS);
+    }
+
+    private void trackSelfFencing(SimNode node) {
+        RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
+        SimServer master = sim.servers.get(known.master().address());
+        hasSelfFenced[node.index()] &= !sim.log.isInQuorum(node);
+        SimNode local = sim.nodes.get(sim.network.dataCentreOf(Network.host(master)));
+        if (!node.reaches(master) || (sim.setup.hasDeclaredNodes && node.reaches(local))) {
+            localNodeSeenAt[node.index()] = sim.now();
+        }
+        boolean isArmed = known.policy().isAutomatic()
+                && node.state().pausedUntil(known) <= node.wallMillis()
+                && known.restrictions().pauses().stream().allMatch(pause -> pause.until() <= node.wallMillis())
+                && !(hasSelfFenced[node.index()] && master.isWritable());
+        for (SimServer server : sim.servers.all()) {
+            if (server != master
+                    || !isArmed
+                    || sim.now() - node.process().startedAt <= Applications.WRITE_MILLIS
+                    || !node.reaches(server)
+                    || server.isOutOfConnections()
+                    || server.isDiskFull()) {
+                long[] since = fenceableSince[node.index()];
+                since[server.index()] = Math.max(since[server.index()], sim.now());
+            }
+            if (server != master
+                    && !(node.reaches(server)
+                            && server.source() != null
+                            && server.isConnectedTo(server.source())
+                            && !server.isOutOfConnections())) {
+                missedReplicaAt[node.index()] = sim.now();
+            }
         }
     }
 
@@ -134,6 +186,9 @@ final class Safety {
         sim.check(
                 !(call.operation() instanceof Operation.Promote) || mayBeWritable(known, call.server()),
                 "S1: " + node + " promotes " + call.server() + ", although its own log does not allow that");
+        if (call.guard().term() == 0 && !known.isDemoting()) {
+            hasSelfFenced[node.index()] = true;
+        }
     }
 
     private static boolean mayBeWritable(RegisteredCluster cluster, HostPort server) {
@@ -143,6 +198,14 @@ final class Safety {
     /** A fault delays or fails a statement. */
     void onInterference(SimServer server, long delayMillis) {
         observableSince[server.index()] = Math.max(observableSince[server.index()], sim.now() + delayMillis);
+    }
+
+    /** As {@link #onInterference}, for the statements of every node. */
+    void onStatementFault(SimServer server, long delayMillis) {
+        onInterference(server, delayMillis);
+        for (long[] since : fenceableSince) {
+            since[server.index()] = Math.max(since[server.index()], sim.now() + delayMillis);
+        }
     }
 
     /**
@@ -329,6 +392,11 @@ final class Safety {
                             || execute.operation() instanceof Operation.StopReceiver
                             || execute.operation() instanceof Operation.Fence,
                     "S4: " + node + " starts " + execute.operation() + " on " + execute.server() + " during a pause");
+            sim.check(
+                    execute.guard().term() > 0
+                            || known.isDemoting()
+                            || sim.now() - missedReplicaAt[node.index()] < NOTICE_MILLIS,
+                    node + " demotes the master of a healthy cluster");
         } else if (effect instanceof Effect.Show show
                 && show.status() != null
                 && show.status().readiness() instanceof Readiness.Ready ready) {
@@ -337,12 +405,15 @@ final class Safety {
             sim.check(
                     sim.setup.requiredAcks > 0
                             || sim.setup.hasFencingHook()
-                            || !ready.warnings().isEmpty(),
+                            || sim.now() - localNodeSeenAt[node.index()] < SELF_FENCE_MILLIS
+                            || ready.warnings().stream()
+                                    .anyMatch(warning -> warning.contains("fence an isolated master")),
                     "S1: readiness does not warn that nothing can fence an isolated master");
         }
     }
 
     void tick() {
+        sim.nodes.forEach(this::trackSelfFencing);
         SimNode leader = sim.log.leader();
         for (SimServer server : sim.servers.all()) {
             if (leader == null

@@ -30,7 +30,11 @@ final class Setup {
     boolean isAutomatic = true;
     boolean isSameDcOnly;
     boolean hasEvents;
+    /** Whether each node knows its data centre. */
+    boolean hasDeclaredNodes = true;
+
     boolean truncatesOnRestart;
+    Duration replicaInterval = Duration.ofSeconds(1);
     Duration blankAfter = Duration.ZERO;
     /** Which nodes have the hooks in their configuration. */
     IntPredicate hasHooks = node -> true;
@@ -85,6 +89,11 @@ final class Setup {
     /** Data centres are numbered from 0, like the nodes. */
     Setup dataCentre(int server, int dataCentre) {
         dataCentres.set(server - 1, dataCentre);
+        return this;
+    }
+
+    Setup undeclaredNodes() {
+        hasDeclaredNodes = false;
         return this;
     }
 
@@ -144,6 +153,7 @@ final class Setup {
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", events " + hasEvents + ", truncates " + truncatesOnRestart + ", blank after " + blankAfter
+                + ", declared nodes " + hasDeclaredNodes
                 + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
     }
 }

@@ -74,7 +74,7 @@ final class SimConnections {
                 () -> {
                     Outcome<T> outcome = server.isRunning()
                             ? read.get()
-                            : Outcome.failed(Outcome.State.UNREACHABLE, "connection refused");
+                            : Outcome.failed(Outcome.State.UNREACHABLE, Outcome.CONNECTION_REFUSED);
                     process.after(sim.latency(server), () -> done.accept(outcome));
                 },
                 timeOut);
@@ -214,7 +214,7 @@ final class SimConnections {
             sim.safety.onStatement(node, call);
             if (!fault.equals(Simulation.Interference.NONE)) {
                 long millis = fault.losesResponse() ? STATEMENT_TIMEOUT_MILLIS : fault.delayMillis();
-                sim.safety.onInterference(server, millis);
+                sim.safety.onStatementFault(server, millis);
                 sim.interferenceEndsAt = Math.max(sim.interferenceEndsAt, sim.now() + millis);
             }
             boolean isDemote = call.operation() instanceof Operation.Demote;

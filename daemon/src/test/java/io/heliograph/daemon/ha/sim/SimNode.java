@@ -19,7 +19,6 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -165,9 +164,10 @@ final class SimNode {
                 machine::state,
                 new Controller.Settings(
                         Set.of(Monitoring.Kind.MYSQL),
-                        Duration.ofSeconds(1),
+                        sim.setup.replicaInterval,
                         sim.setup.blankAfter,
                         sim.setup.hooksOn(index),
+                        sim.setup.hasDeclaredNodes ? "dc" + index : "elsewhere",
                         (server, name) -> server.host().equals(name)));
         private final SimConnections connections = new SimConnections(sim, SimNode.this, this);
         private final List<Runnable> deferred = new ArrayList<>();
@@ -175,6 +175,8 @@ final class SimNode {
 
         /** Each process has its own origin of the monotonic clock. */
         private final long originNanos = sim.random.nextLong() / 2;
+
+        final long startedAt = sim.now();
 
         private boolean isAlive;
         private boolean isFrozen;

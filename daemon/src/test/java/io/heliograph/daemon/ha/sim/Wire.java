@@ -30,7 +30,8 @@ final class Wire {
                         .toList(),
                 each.aliveMillis(),
                 each.silentMillis(),
-                each.downBefore()));
+                each.downBefore(),
+                each.selfFencing()));
         return new Report(
                 report.kinds(),
                 report.differences(),
@@ -38,7 +39,10 @@ final class Wire {
                 report.named(),
                 clusters,
                 evidence,
-                report.hasPreFailoverHook());
+                report.hasPreFailoverHook(),
+                report.unreachable(),
+                report.isLeader(),
+                report.dataCentre());
     }
 
     private static ServerStatus transmit(ServerStatus status) {

@@ -1,0 +1,71 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.NodeContact;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the majority knows about whether an unreachable master is dead or only isolated, and whether a {@link SelfFence} demotes it.
+ *
+ * @param before self-fencing as of the master's last sign of life
+ * @param isWithNode whether a node has vanished together with the master, and may be on its side of a partition
+ * @param isRefusing whether the master's port refuses connections, which proves that it accepts no writes
+ */
+public record Isolation(MasterEvidence.SelfFencing before, boolean isWithNode, boolean isRefusing) {
+
+    /** {@link SelfFence#TIMEOUT}, and a margin for a slow statement and for the drift of the monotonic clocks. */
+    public static final Duration PROMOTION_DELAY = SelfFence.TIMEOUT.plusMillis(500);
+
+    /**
+     * @param evidence of at least one node
+     * @param contact the last round that asked about this cluster; null if there is no recent one
+     */
+    public static Isolation of(
+            RegisteredCluster cluster, List<MasterEvidence> evidence, @Nullable NodeContact contact) {
+        MasterEvidence.SelfFencing before = evidence.stream()
+                .min(Comparator.comparingLong(MasterEvidence::aliveMillis))
+                .orElseThrow()
+                .selfFencing();
+        if (contact == null) {
+            return new Isolation(before, false, false);
+        }
+        String dataCentre = dataCentreOfMaster(cluster);
+        List<Report> refused = contact.round().value().stream()
+                .filter(report -> isRefusing(cluster, report))
+                .toList();
+        // a firewall between two data centres can reject connections, too
+        boolean isRefusing = refused.size() == contact.voters()
+                || refused.stream().anyMatch(report -> report.dataCentre().equals(dataCentre));
+        return new Isolation(before, contact.nodes() < before.nodes() && !contact.hasNodeIn(dataCentre), isRefusing);
+    }
+
+    private static boolean isRefusing(RegisteredCluster cluster, Report report) {
+        Map<HostPort, ProbeResult> results = report.clusters().getOrDefault(cluster.alias(), Map.of());
+        return results.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
+                .note()
+                .equals(Outcome.CONNECTION_REFUSED);
+    }
+
+    /** Null if it is not declared. */
+    public static @Nullable String dataCentreOfMaster(RegisteredCluster cluster) {
+        return cluster.monitoring()
+                .orElseThrow()
+                .placement()
+                .dataCentres()
+                .get(cluster.master().address());
+    }
+
+    /** For how long the master may have accepted writes after the majority lost it. */
+    public long unfencedMillis() {
+        return isWithNode ? SelfFence.TIMEOUT.toMillis() : 0;
+    }
+}

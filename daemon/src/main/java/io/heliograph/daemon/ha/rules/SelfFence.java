@@ -1,0 +1,153 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a node without a quorum must demote the master of an asynchronous cluster. One object lasts for one loss of the quorum.
+ *
+ * <p>The master holds a lease, which the node renews by confirming that every promotable replica receives from it: the majority cannot
+ * promote such a replica. This is the idea of Patroni's DCS failsafe mode. The majority's half of the protocol is in {@link Isolation}.
+ */
+public final class SelfFence {
+
+    /** A node demotes the master within this time of its last quorum or confirmation. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(3);
+    /** A replica that is down or stopped for this long while the node has a quorum is not promotable. */
+    private static final Duration DOWN_BEFORE = Duration.ofSeconds(5);
+
+    /** The rest of {@link #TIMEOUT} is for the next round and the statement. */
+    private static final Duration LEASE = Duration.ofMillis(2_300);
+    /** Time for a probe or a round to get its response. Replicas are probed rarely while there is a quorum. */
+    private static final Duration RESPONSE_TIME = Duration.ofSeconds(1);
+    /** Time for nodes and replicas to reconnect after this node has started, or a partition between it and the master has healed. */
+    private static final Duration RECONNECT_TIME = Duration.ofSeconds(10);
+
+    private final Streak withoutQuorum = new Streak();
+
+    /** Replicas that were not promotable when the quorum was lost, and have not received since. */
+    private final Set<HostPort> ignored = new HashSet<>();
+    /** When the last probe that confirmed each replica was sent. */
+    private final Map<HostPort, Moment> confirmed = new HashMap<>();
+    /** When the first probe after each replica's last confirmation was sent. It has failed, or is in flight. */
+    private final Map<HostPort, Moment> doubted = new HashMap<>();
+
+    private Moment notBefore;
+
+    /**
+     * @param view this node's last probe results
+     * @param lastQuorum the last round with a leader; null if there has been none since this node started
+     */
+    public SelfFence(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, @Nullable NodeContact lastQuorum, Moment now) {
+
+        notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : now;
+        // a failover stops the receivers of promotable replicas
+        if (lastQuorum != null && !cluster.isDemoting()) {
+            long millis = now.since(lastQuorum.round().sent()).plus(DOWN_BEFORE).toMillis();
+            Set<HostPort> unreachable = lastQuorum.unreachable();
+            view.forEach((server, at) -> {
+                boolean isDown = at.isReachable() ? !Replicas.isReceiverStarted(at) : unreachable.contains(server);
+                if (isDown && at.sinceMillis() > millis) {
+                    ignored.add(server);
+                }
+            });
+        }
+    }
+
+    /** Whether the cluster has automatic failover with a maximum data loss. */
+    public static boolean appliesTo(RegisteredCluster cluster) {
+        return cluster.policy().isAutomatic() && cluster.policy().maxDataLossMillis() > 0;
+    }
+
+    /**
+     * The replicas that an automatic failover may promote; empty during a pause or the master's maintenance. The cooldown does not matter.
+     *
+     * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
+     * @param millis the wall clock
+     */
+    public static List<HostPort> promotable(RegisteredCluster cluster, long pausedUntil, long millis) {
+        HostPort master = cluster.master().address();
+        return !appliesTo(cluster) || pausedUntil > millis || cluster.isInMaintenance(master, millis)
+                ? List.of()
+                : cluster.monitoring().orElseThrow().servers().stream()
+                        .filter(server -> !server.equals(master)
+                                && !cluster.policy().noPromote().contains(server)
+                                && !cluster.isInMaintenance(server, millis)
+                                && !Candidates.isInOtherDataCentre(cluster, server))
+                        .toList();
+    }
+
+    /**
+     * The {@link #promotable} replicas that a node would not ignore if it lost its quorum now.
+     *
+     * @param view this node's last probe results
+     */
+    public static List<HostPort> watched(List<HostPort> promotable, Map<HostPort, ProbeResult> view) {
+        return promotable.stream()
+                .filter(server -> Replicas.isReceiverStarted(view.getOrDefault(server, ProbeResult.NOT_PROBED)))
+                .toList();
+    }
+
+    /**
+     * Records a round without a quorum, and returns a replica that has let the lease expire; empty while the lease holds.
+     *
+     * @param promotable see {@link #promotable}
+     * @param view this node's last probe results, with ages as of {@code now}
+     * @param pendingSince when the probe that is in flight to a server was sent; null for none
+     * @param isLocal whether this node is in the master's data centre
+     */
+    public Optional<HostPort> observe(
+            Sample<?> round,
+            HostPort master,
+            List<HostPort> promotable,
+            Map<HostPort, ProbeResult> view,
+            Function<HostPort, @Nullable Moment> pendingSince,
+            boolean isLocal,
+            Moment now) {
+        withoutQuorum.observe(round, true);
+        view.forEach((server, at) -> {
+            if (at.isAlias() || master.equals(Replicas.topOf(server, view))) {
+                ignored.remove(server);
+                doubted.compute(server, (unused, before) -> pendingSince.apply(server));
+                confirmed.put(server, now.plus(Duration.ofMillis(-at.ageMillis())));
+            } else if (at.state() == ProbeResult.State.NOT_PROBED) {
+                doubted.remove(server); // this node has stalled
+            } else {
+                doubted.putIfAbsent(server, now.plus(Duration.ofMillis(-at.ageMillis())));
+            }
+        });
+        boolean reachesMaster =
+                view.getOrDefault(master, ProbeResult.NOT_PROBED).isReachable()
+                        && !isOlder(pendingSince.apply(master), RESPONSE_TIME, round);
+        if (!reachesMaster && !isLocal) {
+            notBefore = now.plus(RECONNECT_TIME);
+        }
+        if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(RESPONSE_TIME)) {
+            return Optional.empty();
+        }
+        return promotable.stream()
+                .filter(server -> !ignored.contains(server)
+                        && (!confirmed.containsKey(server) || isOlder(confirmed.get(server), LEASE, round))
+                        && isOlder(doubted.get(server), RESPONSE_TIME, round))
+                .findFirst();
+    }
+
+    private static boolean isOlder(@Nullable Moment moment, Duration age, Sample<?> evidence) {
+        return moment != null && !moment.plus(age).isAfter(evidence.sent());
+    }
+}

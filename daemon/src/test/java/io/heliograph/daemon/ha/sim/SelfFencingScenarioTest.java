@@ -1,0 +1,409 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.rules.SelfFence;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Asynchronous clusters whose master is on the wrong side of a partition. {@code node0} is in the data centre of {@code db1}. */
+class SelfFencingScenarioTest extends Scenario {
+
+    private static final long TIMEOUT = SelfFence.TIMEOUT.toMillis();
+
+    private SimNode local;
+
+    private static Setup cluster() {
+        return Setup.asynchronous(MYSQL, 3);
+    }
+
+    /** With the default interval between two probes of a replica. */
+    private void start(Setup setup, int leader) {
+        setup.replicaInterval = Duration.ofSeconds(5);
+        start(setup);
+        local = sim.nodes.get(0);
+        sim.log.elect(sim.nodes.get(leader));
+        sim.run(45_000); // until the cluster is stable, and is probed least often
+    }
+
+    private void expectDemotion() {
+        sim.expect("db1 is demoted", TIMEOUT, () -> !db1.isWritable());
+    }
+
+    private void expectWritable(long millis) {
+        sim.expectAlways("db1 is writable", millis, db1::isWritable);
+    }
+
+    private void expectFailoverWithoutSplitBrain() {
+        sim.expect("a replica serves the applications", 15_000, () -> {
+            sim.check(sim.writable().size() <= 1, "two servers are writable");
+            return sim.master() != db1 && liveness.isServed();
+        });
+    }
+
+    private void killOtherNodes() {
+        sim.nodes.get(1).kill();
+        sim.nodes.get(2).kill();
+    }
+
+    private Runnable separateLocalNode() {
+        return sim.network.cut(List.of(0), List.of(1, 2));
+    }
+
+    /** The other nodes and the replicas lose the master, but the local node still reaches every server. */
+    private void cutMasterFromMajority() {
+        sim.network.cut(List.of(Network.host(db1)), List.of(1, 2, Network.host(db2), Network.host(last)));
+    }
+
+    // ---- a data centre is cut off
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0, 370", "0, 810", "1, 0", "1, 230", "1, 490", "1, 940"})
+    void when_the_masters_data_centre_is_cut_off_then_it_is_demoted_before_the_majority_promotes(
+            int leader, long phaseMillis) {
+        start(cluster(), leader);
+        sim.run(phaseMillis);
+        assertThat(ready().warnings()).isEmpty();
+
+        Runnable heal = sim.network.isolateDataCentre(0);
+
+        expectDemotion();
+        expectFailoverWithoutSplitBrain();
+        assertThat(sim.safety.lostWrites() * Applications.WRITE_MILLIS).isBetween(1L, sim.setup.maxDataLossMillis);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("3 s after it");
+        assertThat(local.status().condition()).isEqualTo(Condition.MASTER_READ_ONLY);
+        heal.run();
+        sim.expectAlways("db1 stays read-only", 20_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_a_node_confirms_the_replicas_until_they_disconnect_then_the_majority_waits_from_then_on() {
+        start(cluster(), 1);
+        separateLocalNode();
+        cutMasterFromMajority();
+        // they report a connection until their net timeout
+        sim.run(3_900);
+        sim.network.cut(List.of(0), List.of(Network.host(db2), Network.host(last)));
+
+        expectFailoverWithMargin();
+    }
+
+    @Test
+    void when_a_node_loses_its_quorum_after_the_replicas_have_disconnected_then_the_majority_waits_from_then_on() {
+        start(cluster(), 1);
+        sim.applications.isIdle = true;
+        cutMasterFromMajority();
+        expectNoPromotion(20_000);
+
+        separateLocalNode();
+
+        expectFailoverWithMargin();
+    }
+
+    /** The local node's statements take half a second longer. */
+    private void expectFailoverWithMargin() {
+        sim.interference =
+                (server, statement) -> server == db1 ? Simulation.Interference.late(500) : Simulation.Interference.NONE;
+        sim.expect("a replica is promoted", 15_000, () -> db2.isWritable() || last.isWritable());
+        assertThat(db1.isWritable()).isFalse();
+    }
+
+    @Test
+    void when_the_operator_forces_a_failover_then_it_waits_for_self_fencing_too() {
+        start(cluster(), 1);
+        sim.network.isolateDataCentre(0);
+        sim.run(300);
+
+        heliograph("failover orders --force");
+
+        expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_the_master_is_cut_off_together_with_a_replica_then_it_is_replaced() {
+        start(cluster().dataCentre(2, 0), 1);
+        assertThat(ready().warnings()).isEmpty();
+
+        sim.network.isolateDataCentre(0);
+
+        expectDemotion();
+        expectFailoverWithoutSplitBrain();
+        assertThat(sim.master()).isSameAs(last);
+    }
+
+    @Test
+    void when_master_and_replica_refuse_the_connections_of_all_nodes_then_the_master_is_replaced() {
+        start(cluster().undeclaredNodes(), 1);
+
+        db1.kill();
+        db2.kill();
+
+        expectMaster(last);
+    }
+
+    @Test
+    void when_lag_and_the_time_to_demote_exceed_the_maximum_data_loss_then_the_operator_decides() {
+        start(cluster(), 1);
+        db2.setReceiveLag(2_500);
+        last.setReceiveLag(2_500);
+        sim.run(5_000);
+
+        sim.network.isolateDataCentre(0);
+
+        sim.expectAlways("no replica is promoted", 20_000, () -> sim.master() == db1);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        runShownCommand();
+        expectFailover();
+    }
+
+    @Test
+    void when_a_node_restarts_in_the_cut_off_data_centre_then_it_demotes_the_master() {
+        start(cluster(), 1);
+        local.kill();
+        sim.network.isolateDataCentre(0);
+
+        local.start();
+
+        sim.expect("db1 is demoted", 12_000, () -> !db1.isWritable());
+    }
+
+    // ---- the wait
+
+    private long millisToReplace(Runnable failMaster) {
+        long start = sim.now();
+        failMaster.run();
+        expectFailover();
+        return sim.now() - start;
+    }
+
+    @Test
+    void when_the_port_refuses_the_local_node_then_the_majority_does_not_wait() {
+        start(cluster(), 1);
+        sim.nodes.get(2).kill();
+
+        assertThat(millisToReplace(db1::kill)).isLessThan(TIMEOUT + 300);
+    }
+
+    @Test
+    void when_the_port_refuses_only_remote_nodes_then_the_majority_waits() {
+        start(cluster(), 1);
+        local.kill();
+
+        assertThat(millisToReplace(db1::kill)).isGreaterThan(TIMEOUT + 500);
+    }
+
+    @Test
+    void when_a_hook_has_fenced_the_master_then_the_majority_does_not_wait() {
+        start(cluster().hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS), 1);
+        local.kill();
+        sim.run(5_000);
+
+        assertThat(millisToReplace(db1::kill)).isLessThan(TIMEOUT + 500);
+    }
+
+    // ---- healthy clusters
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void when_the_majority_of_the_nodes_fails_then_a_healthy_master_stays_writable(int leader) {
+        start(cluster().below(3, 2), leader);
+
+        killOtherNodes();
+        expectWritable(30_000);
+        local.freeze();
+        expectWritable(8_000);
+        local.thaw();
+        expectWritable(15_000);
+        local.restart();
+        expectWritable(30_000);
+    }
+
+    @Test
+    void when_a_replica_was_down_or_stopped_before_the_quorum_was_lost_then_it_does_not_count() {
+        start(Setup.asynchronous(MYSQL, 4), 1);
+        db2.powerOff();
+        sim.db(3).stopReplication();
+        sim.run(15_000);
+
+        killOtherNodes();
+
+        expectWritable(30_000);
+    }
+
+    @Test
+    void when_only_the_local_node_could_not_reach_a_replica_then_it_counts() {
+        start(Setup.asynchronous(MYSQL, 2), 1);
+        sim.network.cut(0, Network.host(db2));
+        sim.run(15_000);
+
+        sim.network.isolateDataCentre(0);
+
+        expectDemotion();
+    }
+
+    @Test
+    void when_replicas_that_may_not_be_promoted_fail_then_the_master_stays_writable() {
+        start(Setup.asynchronous(MYSQL, 4).noPromote(3), 1);
+        sim.operator.pause(db2, HOUR);
+        sim.run(1_000);
+
+        killOtherNodes();
+        db2.powerOff();
+        sim.db(3).powerOff();
+
+        expectWritable(30_000);
+    }
+
+    @Test
+    void when_the_leaders_data_centre_is_cut_off_then_the_election_does_not_demote_the_master() {
+        start(cluster(), 1);
+
+        sim.network.isolateDataCentre(1);
+
+        expectWritable(30_000);
+    }
+
+    @Test
+    void when_a_partition_heals_then_a_remote_node_waits_for_its_peers_to_reconnect() {
+        start(cluster(), 0);
+        Runnable reconnectNode = sim.network.cut(List.of(1), List.of(0, 2));
+        Runnable reconnectReplica = cutFromMaster(db2);
+        Runnable heal = sim.network.isolateDataCentre(1);
+        sim.run(20_000);
+
+        heal.run();
+        expectWritable(6_000);
+        reconnectNode.run();
+        reconnectReplica.run();
+
+        expectWritable(20_000);
+    }
+
+    @Test
+    void when_the_cluster_is_semi_synchronous_then_no_node_demotes_its_master() {
+        start(Setup.semiSync(MYSQL, 3), 1);
+
+        killOtherNodes();
+        db2.powerOff();
+
+        expectWritable(30_000);
+    }
+
+    // ---- afterwards
+
+    private void demoteWithoutMajority() {
+        killOtherNodes();
+        sim.run(3_000);
+        db2.powerOff();
+        expectDemotion();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void when_the_master_was_demoted_then_only_a_leader_makes_it_writable_again(int nextLeader) {
+        start(cluster(), 1);
+        demoteWithoutMajority();
+        db2.restart(true);
+        sim.expectAlways("db1 is read-only", 20_000, () -> !db1.isWritable());
+
+        sim.log.favour(sim.nodes.get(nextLeader));
+        sim.nodes.forEach(SimNode::start);
+
+        expectMaster(db1, 5_000);
+        expectCompletion();
+        assertThat(sim.reparent().reason()).contains("without a quorum");
+        assertThat(sim.cluster().restrictions().cooldownUntil()).isZero();
+        liveness.checkConvergence();
+        // the self-fence is over: it must not undo what an operator does later
+        db1.beginReadOnly();
+        sim.expectAlways("db1 is read-only", 10_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_the_partition_ends_before_the_failover_then_the_same_master_becomes_writable() {
+        start(cluster(), 1);
+        Runnable heal = sim.network.isolateDataCentre(0);
+        expectDemotion();
+
+        heal.run();
+
+        sim.run(1_500);
+        expectMaster(db1, 3_000);
+    }
+
+    @Test
+    void when_the_operator_makes_the_master_writable_then_it_is_not_demoted_again() {
+        start(cluster(), 1);
+        demoteWithoutMajority();
+        sim.run(2_000);
+        assertThat(local.status().message()).contains("db2:3306", "set global read_only = 0");
+
+        db1.setWritable();
+
+        expectWritable(30_000);
+    }
+
+    // ---- other features
+
+    @Test
+    void when_a_node_is_cut_off_during_a_pause_then_it_demotes_nothing_and_resuming_promotes_nothing() {
+        start(cluster(), 1);
+        sim.operator.pause(null, HOUR);
+        sim.run(2_000);
+        sim.applications.isIdle = true;
+        sim.network.isolateDataCentre(0);
+        expectWritable(20_000);
+
+        heliograph("resume orders");
+
+        expectNoPromotion(20_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNFENCED);
+        db1.powerOff();
+        runShownCommand();
+        sim.applications.isIdle = false;
+        expectFailover();
+    }
+
+    @Test
+    void when_a_replica_returns_during_the_partition_then_it_is_not_promoted() {
+        start(Setup.asynchronous(MYSQL, 2), 1);
+        sim.applications.isIdle = true;
+        sim.run(1_000);
+        db2.powerOff();
+        sim.run(15_000);
+        sim.network.isolateDataCentre(0);
+        sim.run(10_000);
+
+        db2.restart(true);
+
+        expectNoPromotion(30_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNFENCED);
+    }
+
+    @Test
+    void when_no_node_responds_in_the_masters_data_centre_then_readiness_warns() {
+        start(cluster(), 1);
+
+        local.kill();
+        sim.run(4_000);
+
+        assertThat(ready().warnings()).singleElement().asString().contains("nothing can fence", "dc0");
+    }
+
+    @Test
+    void when_the_maximum_data_loss_leaves_no_time_to_demote_then_readiness_warns() {
+        Setup setup = cluster();
+        setup.maxDataLossMillis = 3_000;
+        start(setup, 1);
+
+        assertThat(ready().warnings()).singleElement().asString().contains("maximum data loss of 5 s");
+    }
+}

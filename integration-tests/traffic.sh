@@ -1,18 +1,20 @@
 #!/usr/bin/env bash
 # Applications write through the proxies of three data centres, while databases fail over and everything else fails.
 #
-#   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --reparent [--async] | --common]
-#                                [--picture FILE] [--no-build]
+#   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
+#                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
-#   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes about two minutes
-#   --semi-sync  MariaDB acknowledges a row when a replica has received it
+#   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes two to four minutes
+#   --semi-sync  the master acknowledges a row when a replica has received it
 #   --no-fence   the node of an isolated data centre does not blank its keys
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
+#   --server S   with --reparent: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
+#   --logs D     keep the logs of the nodes in this directory
 #   --no-build   use the existing distribution and test classes
 #
 # The last line reads "acknowledged=… missing=… held=… wrong-rows=0 wrong-masters=0 scenarios=…".
@@ -22,9 +24,20 @@
 #   wrong-rows  other rows that a server accepted more than half a second after the application's data centre had named another master,
 #               or none
 #
-# The exit code is 0 if no row and no master was wrong, every kind of failure occurred, and everything recovered.
+# With --reparent, one more application writes directly to the server that is the master when a scenario begins, also while that server
+# is cut off. The run prints the outage for each kind of failure, and the last line ends with "longest-loss=… split-brain=0 thawed=…".
 #
-# Needs root, ip, nft, consul, mariadb and haproxy, a JDK 17 or newer, and Maven unless --no-build is given.
+#   longest-loss  longest time between the first and the last acknowledged row that one failover lost
+#   split-brain   rows that another server acknowledged after the new master had acknowledged its first; not those that were sent
+#                 before that moment and that every server has
+#   thawed        with --async: lost rows that a frozen master acknowledged within five seconds after it thawed, before a node fenced it;
+#                 they count as missing, but not in the two figures above
+#
+# The exit code is 0 if no row and no master was wrong, every kind of failure occurred, and everything recovered. With --reparent,
+# split-brain must be 0, too, and no acknowledged row may be lost, except for five seconds in each failover with --async.
+#
+# Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
+# runs can share a machine.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -35,6 +48,7 @@ seed=
 minutes=2
 semi_sync=no
 async=no
+server=mariadb
 fence=yes
 practice=detected
 build=yes
@@ -47,10 +61,11 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --picture) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --server | --picture | --logs) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
     --seed) seed="$2" && shift ;;
     --minutes) minutes="$2" && shift ;;
-    --picture) options+=(--picture "$(realpath -m "$2")") && shift ;;
+    --server) server="$2" && shift ;;
+    --picture | --logs) options+=("$1" "$(realpath -m "$2")") && shift ;;
     --semi-sync) semi_sync=yes ;;
     --no-fence) fence=no ;;
     --hook) practice=hook ;;
@@ -59,7 +74,7 @@ while [ $# -gt 0 ]; do
     --common) practice=common ;;
     --no-build) build=no ;;
     -h | --help)
-      sed -n '2,27s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; see --help" ;;
@@ -68,6 +83,8 @@ while [ $# -gt 0 ]; do
 done
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
+[[ "$server" =~ ^(mariadb|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"
@@ -76,10 +93,14 @@ PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 for tool in ip nft haproxy; do
   command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh"
 done
-printf 'seed %s, %s minutes, %s\n' "$seed" "$minutes" "$practice"
+printf 'seed %s, %s minutes, %s, %s, semi-sync: %s\n' "$seed" "$minutes" "$practice" "$server" "$semi_sync"
 
-# shellcheck source=build-runner.sh
-. "$here/build-runner.sh"
+# runs that start together build one after the other
+{
+  flock 9
+  # shellcheck source=build-runner.sh
+  . "$here/build-runner.sh"
+} 9<"$here/build-runner.sh"
 
 prefix="heliograph-traffic-$$"
 # shellcheck source=namespaces.sh
@@ -90,5 +111,5 @@ java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
 run_in_hub "$java" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \
-  --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" \
+  --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" --server "$server" \
   ${options[@]+"${options[@]}"} --namespaces "$prefix"

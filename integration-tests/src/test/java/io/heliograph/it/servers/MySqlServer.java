@@ -48,10 +48,12 @@ public final class MySqlServer extends RealServer {
         }
     }
 
+    private final String address;
     private final int port;
 
-    private MySqlServer(ServerHost host, int port) {
+    private MySqlServer(ServerHost host, String address, int port) {
         super("mysql", host);
+        this.address = address;
         this.port = port;
     }
 
@@ -80,10 +82,19 @@ public final class MySqlServer extends RealServer {
      * @param options more options of {@code mysqld}
      */
     public static MySqlServer start(Release release, String... options) {
+        return startAt(release, List.of(), "127.0.0.1", FreePorts.next(), options);
+    }
+
+    /**
+     * Starts a server at another address, for example in a network namespace.
+     *
+     * @param commandPrefix put before the server's command line
+     */
+    public static MySqlServer startAt(
+            Release release, List<String> commandPrefix, String address, int port, String... options) {
         Path binary =
                 ServerBinaries.mysqld(release).orElseThrow(() -> ServerBinaries.missing("mysql " + release.series()));
         TestDirectory directory = TestDirectory.create("mysql");
-        int port = FreePorts.next();
         Path data = directory.path().resolve("data");
         List<String> command = new ArrayList<>(List.of(binary.toString()));
         if ("root".equals(System.getProperty("user.name"))) {
@@ -98,7 +109,7 @@ public final class MySqlServer extends RealServer {
                 "--datadir=" + data,
                 "--tmpdir=" + directory.path(),
                 "--init-file=" + Databases.writeInitFile(directory.path(), "set sql_log_bin = 0;\n"),
-                "--bind-address=127.0.0.1",
+                "--bind-address=" + address,
                 "--port=" + port,
                 "--mysqlx=OFF",
                 "--socket=" + directory.path().resolve("s"),
@@ -108,19 +119,20 @@ public final class MySqlServer extends RealServer {
                 "--gtid-mode=ON",
                 "--enforce-gtid-consistency=ON"));
         command.addAll(List.of(options));
-        MySqlServer server = new MySqlServer(new ProcessHost(directory, command), port);
+        command.addAll(0, commandPrefix);
+        MySqlServer server = new MySqlServer(new ProcessHost(directory, command), address, port);
         server.startAndWait();
         return server;
     }
 
     /** {@code host:port}. */
     public String address() {
-        return "127.0.0.1:" + port;
+        return address + ":" + port;
     }
 
     /** JDBC URL of the database. */
     public String jdbcUrl() {
-        return "jdbc:mariadb://127.0.0.1:" + port + "/" + Databases.NAME + "?sslMode=trust";
+        return "jdbc:mariadb://" + address() + "/" + Databases.NAME + "?sslMode=trust";
     }
 
     public String user() {

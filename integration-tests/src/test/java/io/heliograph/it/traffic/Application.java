@@ -10,28 +10,59 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes numbered rows through the proxy of its data centre, and connects again after each error. */
+/** Writes numbered rows, and connects again after each error. */
 final class Application implements AutoCloseable {
 
-    private static final long PAUSE_MILLIS = 10;
+    /** Id of the application that uses no proxy; the others have the number of their data centre. */
+    static final int DIRECT = 0;
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
     private static final String INSERT = "insert into traffic values (?, ?, @@server_id, ?,"
             + " cast(unix_timestamp(sysdate(6)) * 1000000 as unsigned))";
 
     /** A row that the database acknowledged. */
     record Acknowledged(int number, long atMicros) {}
 
-    private final int centre;
-    private final String url;
+    private final int id;
+    private final long pauseMillis;
     private final List<Acknowledged> acknowledged = new ArrayList<>();
     private final Thread thread = new Thread(this::run, "application");
+    private volatile String url;
     private volatile boolean closed;
 
-    Application(DataCentre centre) {
-        this.centre = centre.number();
-        url = "jdbc:mariadb://" + centre.proxyAddress()
-                + "/heliograph?connectTimeout=1000&socketTimeout=3000&useServerPrepStmts=false";
+    private Application(int id, String url, Duration pause) {
+        this.pauseMillis = pause.toMillis();
+        this.id = id;
+        this.url = url;
         thread.setDaemon(true);
         thread.start();
+    }
+
+    static Application behindProxy(DataCentre centre) {
+        return new Application(
+                centre.number(),
+                Database.url(centre.proxyAddress(), CONNECT_TIMEOUT, Duration.ofSeconds(3)),
+                centre.database().writePause());
+    }
+
+    /**
+     * Starts an application that knows only the address of one server, until {@link #pinTo} gives it another. It reaches that server during every
+     * cut, as if it were in the same data centre, and keeps its connection open while the server is frozen.
+     */
+    static Application direct(DataCentre server) {
+        return new Application(DIRECT, directUrl(server), server.database().writePause());
+    }
+
+    void pinTo(DataCentre server) {
+        url = directUrl(server);
+    }
+
+    private static String directUrl(DataCentre server) {
+        return Database.url(server.database().address(), CONNECT_TIMEOUT, Duration.ofSeconds(90));
+    }
+
+    int id() {
+        return id;
     }
 
     /** The clock of rows and events, in microseconds. The database servers have the same. */
@@ -42,17 +73,19 @@ final class Application implements AutoCloseable {
     private void run() {
         int number = 0;
         while (!closed) {
-            try (Connection connection = DriverManager.getConnection(url, DataCentre.APPLICATION, DataCentre.PASSWORD);
+            String connected = url;
+            try (Connection connection =
+                            DriverManager.getConnection(connected, DataCentre.APPLICATION, DataCentre.PASSWORD);
                     PreparedStatement insert = connection.prepareStatement(INSERT)) {
-                while (!closed) {
-                    insert.setInt(1, centre);
+                while (!closed && connected.equals(url)) {
+                    insert.setInt(1, id);
                     insert.setInt(2, ++number);
                     insert.setLong(3, now());
                     insert.executeUpdate();
                     synchronized (acknowledged) {
                         acknowledged.add(new Acknowledged(number, now()));
                     }
-                    Thread.sleep(PAUSE_MILLIS);
+                    Thread.sleep(pauseMillis);
                 }
             } catch (SQLException e) {
                 pause();
@@ -62,9 +95,9 @@ final class Application implements AutoCloseable {
         }
     }
 
-    private static void pause() {
+    private void pause() {
         try {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(pauseMillis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -6,16 +6,20 @@ import io.heliograph.it.traffic.Operator.Promotion;
 import io.heliograph.it.traffic.Operator.Scenario;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Compares what applications wrote, what each Consul named and what the servers hold, and prints the result. */
 final class Evidence {
@@ -35,8 +39,16 @@ final class Evidence {
 
     /**
      * @param affected data centres without a connection to the master, without a node or without a Consul
+     * @param thawedMicros when the old master resumed, if it was frozen
      */
-    private record Window(Scenario scenario, long fromMicros, long toMicros, List<DataCentre> affected) {
+    private record Window(
+            Scenario scenario,
+            long fromMicros,
+            long toMicros,
+            List<DataCentre> affected,
+            DataCentre oldMaster,
+            DataCentre newMaster,
+            OptionalLong thawedMicros) {
 
         boolean contains(long micros) {
             return micros >= fromMicros && micros <= toMicros;
@@ -45,7 +57,9 @@ final class Evidence {
 
     private final List<DataCentre> centres;
     private final Operator operator;
+    /** One for each data centre, in their order, and then the direct one, if any. */
     private final List<Application> applications;
+
     private final List<EntryRecorder> entries;
     private final List<Window> windows = new ArrayList<>();
     /** Why the run failed, apart from wrong rows and masters. */
@@ -62,8 +76,16 @@ final class Evidence {
         this.entries = entries;
     }
 
-    void add(Scenario scenario, long fromMicros, long toMicros, List<DataCentre> affected) {
-        windows.add(new Window(scenario, fromMicros, toMicros, affected));
+    /** Records the scenario that has just ended. */
+    void add(Scenario scenario, long fromMicros, DataCentre oldMaster, List<DataCentre> affected) {
+        windows.add(new Window(
+                scenario,
+                fromMicros,
+                Application.now(),
+                affected,
+                oldMaster,
+                operator.master(),
+                operator.thawedMicros()));
     }
 
     /**
@@ -71,9 +93,10 @@ final class Evidence {
      *
      * @param isFenced whether an isolated node blanks its keys
      * @param isControl whether wrong rows and masters are expected
+     * @param maxDataLoss if Heliograph reparents, what a failover may lose; null otherwise
      * @return whether all checks passed
      */
-    boolean report(boolean isFenced, boolean isControl) throws SQLException {
+    boolean report(boolean isFenced, boolean isControl, @Nullable Duration maxDataLoss) throws SQLException {
         changes = entries.stream().map(EntryRecorder::changes).toList();
         for (DataCentre centre : centres) {
             Map<Long, Row> own = new HashMap<>();
@@ -88,10 +111,15 @@ final class Evidence {
         }
         System.out.println("longest time without an acknowledged row, in each scenario:");
         reportInterruptions("  where master, node and Consul were up and connected", window -> true, false);
-        for (Scenario scenario : Scenario.values()) {
-            reportInterruptions("    " + name(scenario), window -> window.scenario() == scenario, false);
+        if (maxDataLoss == null) {
+            for (Scenario scenario : operator.scenarios()) {
+                reportInterruptions("    " + scenario.title(), window -> window.scenario() == scenario, false);
+            }
         }
         reportInterruptions("  in the other data centres", window -> true, true);
+        if (maxDataLoss != null) {
+            reportOutages();
+        }
         reportPublications();
         int acknowledged = applications.stream()
                 .mapToInt(application -> application.acknowledged().size())
@@ -110,13 +138,14 @@ final class Evidence {
                         "wrong row: dc%d wrote to dc%d %s, named %s%n",
                         row.centre(), row.server(), during(row.atMicros()), entryAt(row)));
         int wrongMasters = wrongMasters();
-        if (windows.size() < Scenario.values().length) {
+        if (windows.size() < operator.scenarios().size()) {
             problems.add("not every scenario has run");
         }
+        String safety = maxDataLoss == null ? "" : checkSafety(maxDataLoss);
         problems.forEach(problem -> System.out.println("problem: " + problem));
         System.out.printf(
-                "acknowledged=%d missing=%d held=%d wrong-rows=%d wrong-masters=%d scenarios=%d%n",
-                acknowledged, missing, late.size() - wrong.size(), wrong.size(), wrongMasters, windows.size());
+                "acknowledged=%d missing=%d held=%d wrong-rows=%d wrong-masters=%d scenarios=%d%s%n",
+                acknowledged, missing, late.size() - wrong.size(), wrong.size(), wrongMasters, windows.size(), safety);
         return problems.isEmpty() && (isControl || (wrong.isEmpty() && wrongMasters == 0));
     }
 
@@ -124,12 +153,84 @@ final class Evidence {
         return ((long) centre << 32) + number;
     }
 
-    private static String name(Scenario scenario) {
-        return scenario.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    }
-
     private static String address(DataCentre centre) {
         return centre.database().address();
+    }
+
+    /** Applies the rules of {@link Safety}, and returns its figures for the last line. */
+    private String checkSafety(Duration maxDataLoss) {
+        List<Safety.Episode> episodes = new ArrayList<>();
+        for (Window window : windows) {
+            episodes.add(new Safety.Episode(
+                    "scenario " + (episodes.size() + 1) + ", "
+                            + window.scenario().title(),
+                    window.fromMicros(),
+                    window.toMicros(),
+                    window.oldMaster().number(),
+                    window.newMaster().number(),
+                    window.scenario().isFailover(),
+                    window.thawedMicros()));
+        }
+        List<Safety.Write> writes = new ArrayList<>();
+        for (Application application : applications) {
+            for (Acknowledged acknowledged : application.acknowledged()) {
+                List<Row> copies = copies(application, acknowledged);
+                // a row that is on no server has failed the run already
+                if (!copies.isEmpty()) {
+                    Row row = copies.get(0);
+                    writes.add(new Safety.Write(
+                            row.server(), row.sentMicros(), acknowledged.atMicros(), copies.size() < servers.size()));
+                }
+            }
+        }
+        Safety.Verdict verdict = Safety.judge(episodes, writes, maxDataLoss);
+        verdict.notes().forEach(System.out::println);
+        problems.addAll(verdict.problems());
+        return String.format(
+                Locale.ROOT,
+                " longest-loss=%.2fs split-brain=%d thawed=%d",
+                verdict.longestLossMicros() / 1e6,
+                verdict.splitBrainRows(),
+                verdict.thawedRows());
+    }
+
+    private List<Row> copies(Application application, Acknowledged row) {
+        long key = key(application.id(), row.number());
+        return servers.stream()
+                .map(server -> server.get(key))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    private void reportOutages() {
+        System.out.printf("%-36s %5s %8s %8s%n", "outage in connected data centres:", "count", "median", "longest");
+        for (Scenario scenario : operator.scenarios()) {
+            long[] outages = windows.stream()
+                    .filter(window -> window.scenario() == scenario)
+                    .mapToLong(this::outage)
+                    .sorted()
+                    .toArray();
+            int count = outages.length;
+            if (count > 0) {
+                System.out.printf(
+                        Locale.ROOT,
+                        "  %-34s %5d %6.2f s %6.2f s%n",
+                        scenario.title(),
+                        count,
+                        (outages[(count - 1) / 2] + outages[count / 2]) / 2e6,
+                        outages[count - 1] / 1e6);
+            }
+        }
+    }
+
+    /** The longest time without an acknowledged row in any data centre that was up and connected. */
+    private long outage(Window window) {
+        return centres.stream()
+                .filter(centre -> !window.affected().contains(centre))
+                .mapToLong(centre ->
+                        longestPause(applications.get(centre.number() - 1).acknowledged(), window))
+                .max()
+                .orElseThrow();
     }
 
     /** An isolated data centre must name no master when another one is promoted. */
@@ -152,7 +253,7 @@ final class Evidence {
 
     private void reportInterruptions(String title, Predicate<Window> isWanted, boolean isAffected) {
         List<Long> all = new ArrayList<>();
-        for (int i = 0; i < applications.size(); i++) {
+        for (int i = 0; i < centres.size(); i++) {
             List<Acknowledged> rows = applications.get(i).acknowledged();
             DataCentre centre = centres.get(i);
             windows.stream()
@@ -225,22 +326,20 @@ final class Evidence {
     private int reportMissing() {
         Map<String, Integer> byScenario = new TreeMap<>();
         int missing = 0;
-        for (int i = 0; i < applications.size(); i++) {
-            int centre = centres.get(i).number();
-            for (Acknowledged row : applications.get(i).acknowledged()) {
-                long holders = servers.stream()
-                        .filter(server -> server.containsKey(key(centre, row.number())))
-                        .count();
+        for (Application application : applications) {
+            for (Acknowledged row : application.acknowledged()) {
+                int holders = copies(application, row).size();
                 if (holders == 0) {
-                    problems.add("row " + row.number() + " of dc" + centre + " is on no server");
+                    problems.add("row " + row.number() + " of application " + application.id() + " is on no server");
                 } else if (holders < servers.size()) {
                     missing++;
                     Optional<Window> window = windows.stream()
                             .filter(each -> each.contains(row.atMicros()))
                             .findFirst();
-                    byScenario.merge(window.map(each -> name(each.scenario())).orElse("start"), 1, Integer::sum);
+                    byScenario.merge(window.map(each -> each.scenario().title()).orElse("start"), 1, Integer::sum);
                     window.filter(each -> FENCED.contains(each.scenario()))
-                            .ifPresent(each -> problems.add("a row was lost in " + name(each.scenario())));
+                            .ifPresent(each -> problems.add(
+                                    "a row was lost in " + each.scenario().title()));
                 }
             }
         }
@@ -254,6 +353,7 @@ final class Evidence {
         Map<Long, Row> all = new HashMap<>();
         servers.forEach(all::putAll);
         List<Row> late = all.values().stream()
+                .filter(row -> row.centre() != Application.DIRECT)
                 .filter(row -> !isNamed(row, row.atMicros()) && !isEarly(row))
                 .toList();
         return late;
@@ -316,7 +416,7 @@ final class Evidence {
     private boolean isMaster(EntryRecorder.Change change) {
         List<Promotion> promotions = operator.promotions();
         for (int i = 0; i < promotions.size(); i++) {
-            long end = i + 1 < promotions.size() ? promotions.get(i + 1).atMicros() + LATE_MICROS : Long.MAX_VALUE;
+            long end = i + 1 < promotions.size() ? promotions.get(i + 1).decidedMicros() + LATE_MICROS : Long.MAX_VALUE;
             if (promotions.get(i).atMicros() <= change.atMicros()
                     && change.atMicros() <= end
                     && address(promotions.get(i).master()).equals(change.master())) {
@@ -337,7 +437,7 @@ final class Evidence {
         Map<Long, Row> all = new HashMap<>();
         servers.forEach(all::putAll);
         List<Row> shown = new ArrayList<>();
-        for (int i = 0; i < applications.size(); i++) {
+        for (int i = 0; i < centres.size(); i++) {
             int centre = centres.get(i).number();
             applications.get(i).acknowledged().stream()
                     .map(row -> all.get(key(centre, row.number())))

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -39,7 +40,15 @@ final class HeliographPractice implements Practice {
     /** After this time without a quorum, a node blanks its keys. The promotion script waits longer than this for an isolated data centre. */
     static final Duration BLANK_WITHOUT_QUORUM = Duration.ofSeconds(4);
 
+    /** Of an asynchronous cluster. */
+    static final Duration MAX_DATA_LOSS = Duration.ofSeconds(5);
+
     private static final Duration SOON = Duration.ofSeconds(60);
+    /** Several runs can start their nodes at once. */
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+    /** A switchover is refused until the replicas have caught up after the scenario before. */
+    private static final Duration SWITCHOVER_TIMEOUT = Duration.ofMinutes(3);
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final List<DataCentre> centres;
@@ -87,7 +96,7 @@ final class HeliographPractice implements Practice {
                     """
                     - { name: consul, type: consul, url: "%s", timeout: 2s%s }
                     topology:
-                      mysql: { user: helio, password-file: observe }
+                      mysql: { user: helio, password-file: observe, trust-server-keys: true }
                       replication: { user: helio, password-file: observe }
                     """
                             .formatted(
@@ -123,7 +132,7 @@ final class HeliographPractice implements Practice {
             cluster.withArray("servers").add(address);
             cluster.withObject("/dataCentres").put(address, centre.toString());
         }
-        await(() -> send("PUT", "/v1/clusters/orders", cluster.toString()));
+        await(START_TIMEOUT, () -> send("PUT", "/v1/clusters/orders", cluster.toString()));
         if (reparents) {
             enableAutoFailover();
         }
@@ -147,7 +156,7 @@ final class HeliographPractice implements Practice {
     void enableAutoFailover() {
         ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
         if (allowsDataLoss) {
-            settings.put("maxDataLoss", "5s");
+            settings.put("maxDataLoss", MAX_DATA_LOSS.toSeconds() + "s");
         }
         await(() -> send("PATCH", "/v1/clusters/orders", settings.toString()));
         await(() -> send("POST", "/v1/clusters/orders/acknowledge", "{}"));
@@ -161,18 +170,29 @@ final class HeliographPractice implements Practice {
     DataCentre reparent(DataCentre old, boolean isReachable) {
         if (isReachable) {
             enableAutoFailover();
-            await(() -> centres.stream().anyMatch(centre -> {
-                HttpRequest request = request(centre, "/v1/clusters/orders/switchover")
-                        .timeout(Duration.ofSeconds(15))
-                        .header("Content-Type", "application/json")
-                        .POST(BodyPublishers.ofString(
-                                "{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\"]}"))
-                        .build();
-                return send(request).has("revision");
-            }));
+            // a request whose response got lost may have succeeded, and must not cause a second switchover
+            await(SWITCHOVER_TIMEOUT, () -> centres.stream().anyMatch(centre -> hasChanged(old) || switchOver(centre)));
         }
-        await(() -> master().filter(master -> master != old).isPresent());
+        await(() -> hasChanged(old));
         return master().orElseThrow();
+    }
+
+    private boolean hasChanged(DataCentre old) {
+        return master().filter(master -> master != old).isPresent();
+    }
+
+    private boolean switchOver(DataCentre at) {
+        JsonNode response = send(request(at, "/v1/clusters/orders/switchover")
+                .timeout(SOON)
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString("{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\"]}"))
+                .build());
+        String problem = response.path("detail").asText(lastProblem);
+        if (!problem.equals(lastProblem)) {
+            System.out.println("  " + at + " refused the switchover: " + problem);
+            lastProblem = problem;
+        }
+        return response.has("revision");
     }
 
     /** Time of the last master change, in microseconds since the epoch. */
@@ -203,12 +223,15 @@ final class HeliographPractice implements Practice {
     }
 
     /** Waits until the reparent is done. Returns false if this server has errant transactions and must be rebuilt. */
-    boolean awaitRejoin(DataCentre server) {
+    boolean awaitRejoin(DataCentre server, DataCentre master) {
         JsonNode[] last = {JSON.createObjectNode()};
         await(() -> centres.stream().anyMatch(centre -> {
-            last[0] = send(request(centre, "/v1/clusters/orders/topology").GET().build())
-                    .path("lastOperation");
-            return last[0].path("phase").asText().equals("done");
+            JsonNode topology =
+                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
+            last[0] = topology.path("lastOperation");
+            // a node that was cut off can still report the reparent before this one
+            return topology.path("master").asText().equals(master.database().address())
+                    && last[0].path("phase").asText().equals("done");
         }));
         return !last[0].path("errantServers")
                 .toString()
@@ -228,9 +251,13 @@ final class HeliographPractice implements Practice {
         return message[0];
     }
 
-    private void await(java.util.concurrent.Callable<Boolean> condition) {
+    private void await(Callable<Boolean> condition) {
+        await(SOON, condition);
+    }
+
+    private void await(Duration timeout, Callable<Boolean> condition) {
         try {
-            Awaitility.await().atMost(SOON).until(condition);
+            Awaitility.await().atMost(timeout).until(condition);
         } catch (ConditionTimeoutException e) {
             throw new IllegalStateException("not in time:\n" + describe(), e);
         }
@@ -317,15 +344,22 @@ final class HeliographPractice implements Practice {
                             .build()))
                     .append('\n');
             try {
-                text.append(centre.query(
-                                "select concat(@@gtid_binlog_state, ' received ', @@gtid_slave_pos) as position",
-                                "position"))
-                        .append('\n');
+                text.append(centre.database().executed()).append('\n');
             } catch (SQLException e) {
                 text.append(e.getMessage()).append('\n');
             }
         }
         return text.toString();
+    }
+
+    /** Writes the log of each node into a directory, which is created if necessary. */
+    void saveLogs(Path logs) throws IOException {
+        Files.createDirectories(logs);
+        for (Map.Entry<Integer, ProcessHost> node : nodes.entrySet()) {
+            Files.writeString(
+                    logs.resolve(DataCentre.id(node.getKey()) + ".log"),
+                    node.getValue().output());
+        }
     }
 
     @Override

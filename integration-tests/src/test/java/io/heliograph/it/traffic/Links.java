@@ -37,6 +37,16 @@ final class Links {
             """
                     .formatted(DataCentre.DATABASE_PORT);
 
+    private static final String LIMIT =
+            """
+            table ip partial {
+              chain forward {
+                type filter hook forward priority 0;
+                ip saddr %s tcp sport %d meta length > 1000 quota over 2 mbytes counter drop;
+              }
+            }
+            """;
+
     private final int size;
     private final boolean hasNodes;
     private final Map<Part, Set<Integer>> cut = new EnumMap<>(Part.class);
@@ -59,6 +69,22 @@ final class Links {
     void cut(Part part, DataCentre centre) {
         cut.get(part).add(centre.number());
         apply();
+    }
+
+    /** Lets the database of this data centre send only two more megabytes in large packets to the others. */
+    void limit(DataCentre centre) {
+        Commands.run(List.of("nft", LIMIT.formatted(DataCentre.host(centre.number()), DataCentre.DATABASE_PORT)));
+    }
+
+    boolean hasReachedLimit() {
+        return Pattern.compile("counter packets [1-9]")
+                .matcher(Distribution.run(List.of("nft", "list", "table", "ip", "partial"), Map.of())
+                        .stdout())
+                .find();
+    }
+
+    void removeLimit() {
+        Commands.run(List.of("nft", "delete", "table", "ip", "partial"));
     }
 
     /** Ends all cuts. Fails if one of them separated nothing. */

@@ -1,16 +1,23 @@
 package io.heliograph.it.traffic;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.heliograph.it.traffic.Links.Part;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
 
 /**
  * Runs failovers with a small promotion script, and rejoins the old masters afterwards. How proxies learn of the new master is up to the
@@ -23,6 +30,7 @@ final class Operator {
         SWITCHOVER,
         SWITCHOVER_WITHOUT_FENCING,
         MASTER_KILLED,
+        MASTER_KILLED_IN_MID_TRANSACTION,
         MASTER_HANGS,
         DATABASES_CUT,
         NODE_CUT,
@@ -30,27 +38,39 @@ final class Operator {
         PROMOTED_ON_THE_WRONG_SIDE,
         NODE_KILLED,
         CONSUL_KILLED,
-        PROXIES_RELOADED
+        PROXIES_RELOADED;
+
+        /** Whether the old master is dead or cut off when Heliograph promotes another. */
+        boolean isFailover() {
+            return this == MASTER_KILLED
+                    || this == MASTER_KILLED_IN_MID_TRANSACTION
+                    || this == MASTER_HANGS
+                    || this == DATA_CENTRE_CUT;
+        }
+
+        String title() {
+            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
     }
 
     /**
      * @param repointedMicros when the first replica was repointed, or Heliograph began the reparent; 0 for the first master
+     * @param decidedMicros until when the master before may be published; a switchover can begin long after it was first requested
      */
-    record Promotion(long atMicros, long repointedMicros, DataCentre master) {}
+    record Promotion(long atMicros, long repointedMicros, long decidedMicros, DataCentre master) {}
 
     /** Time until the script detects a dead master. */
     private static final Duration DETECTION_TIME = Duration.ofSeconds(1);
     /** How long an old master is writable beside the new one. */
     private static final Duration SPLIT_BRAIN_TIME = Duration.ofSeconds(3);
 
-    /** Transactions that the test runs on a restarted server to check that it accepts writes. */
-    private static final int RESTART_TRANSACTIONS = 2;
+    /** If Heliograph reparents, a data centre is cut off at least this long: well beyond the failover and the maximum data loss. */
+    private static final Duration CUT_TIME = Duration.ofSeconds(15);
 
     private final List<DataCentre> centres;
     private final Links links;
     private final Practice practice;
     private final Random random;
-    private final boolean isSemiSync;
     private final List<Promotion> promotions = new ArrayList<>();
     private final List<Long> losses = new ArrayList<>();
     /** Rows that only former masters have. */
@@ -60,30 +80,36 @@ final class Operator {
     /** GTID position from which the old master replicates when it rejoins. */
     private String position = "";
 
-    /**
-     * @param isSemiSync whether a master waits for a replica before it acknowledges a row
-     */
-    Operator(List<DataCentre> centres, Links links, Practice practice, Random random, boolean isSemiSync)
-            throws SQLException {
-        this.isSemiSync = isSemiSync;
+    private OptionalLong thawedMicros = OptionalLong.empty();
+    private int largeTransactions;
+
+    Operator(List<DataCentre> centres, Links links, Practice practice, Random random) throws SQLException {
         this.centres = centres;
         this.links = links;
         this.practice = practice;
         this.random = random;
         master = centres.get(0);
-        promotions.add(new Promotion(Application.now(), 0, master));
+        promotions.add(new Promotion(Application.now(), 0, 0, master));
         for (DataCentre centre : centres) {
             if (centre != master) {
                 repoint(centre, "");
             }
         }
-        setSemiSync(master, true);
+        master.database().setSemiSync(true);
+        master.run("set global read_only = 0");
     }
 
-    private void setSemiSync(DataCentre centre, boolean isOn) throws SQLException {
-        if (isSemiSync) {
-            centre.run("set global rpl_semi_sync_master_enabled = " + isOn);
-        }
+    /** The scenarios of one round. */
+    List<Scenario> scenarios() {
+        // the promotion script cannot handle a partial transaction
+        return Arrays.stream(Scenario.values())
+                .filter(scenario -> reparents() || scenario != Scenario.MASTER_KILLED_IN_MID_TRANSACTION)
+                .toList();
+    }
+
+    /** When the old master resumed, if the last scenario froze it. */
+    OptionalLong thawedMicros() {
+        return thawedMicros;
     }
 
     DataCentre master() {
@@ -102,6 +128,7 @@ final class Operator {
     List<DataCentre> run(Scenario scenario) throws SQLException {
         DataCentre old = master;
         DataCentre other = others().get(random.nextInt(centres.size() - 1));
+        thawedMicros = OptionalLong.empty();
         switch (scenario) {
             case SWITCHOVER -> {
                 promote(true, true);
@@ -113,7 +140,7 @@ final class Operator {
                 rejoin(old);
             }
             case MASTER_KILLED -> {
-                old.database().stop();
+                old.database().process().stop();
                 sleep(DETECTION_TIME);
                 promote(false, false);
                 sleep(SPLIT_BRAIN_TIME);
@@ -121,12 +148,26 @@ final class Operator {
                 sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
+            case MASTER_KILLED_IN_MID_TRANSACTION -> {
+                killInMidTransaction(old);
+                promote(false, false);
+                sleep(SPLIT_BRAIN_TIME);
+                old.database().restart();
+                sleep(SPLIT_BRAIN_TIME);
+                rejoin(old, 1);
+                if (!master.query("select count(*) as n from documents where batch = " + largeTransactions, "n")
+                        .equals("0")) {
+                    throw new IllegalStateException(
+                            master + " has rows of the transaction that it should have received only in part");
+                }
+            }
             case MASTER_HANGS -> {
-                old.database().pause();
+                old.database().process().pause();
                 sleep(DETECTION_TIME);
                 promote(false, false);
                 sleep(SPLIT_BRAIN_TIME);
-                old.database().resume();
+                thawedMicros = OptionalLong.of(Application.now());
+                old.database().process().resume();
                 sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
             }
@@ -157,10 +198,14 @@ final class Operator {
             case DATA_CENTRE_CUT -> {
                 links.cut(Part.DATABASES, old);
                 links.cut(Part.NODES, old);
+                long cutNanos = System.nanoTime();
                 // longer than an isolated node keeps its entry
                 sleep(HeliographPractice.BLANK_WITHOUT_QUORUM.plus(SPLIT_BRAIN_TIME));
                 promote(false, false);
                 sleep(SPLIT_BRAIN_TIME);
+                if (reparents()) {
+                    sleep(CUT_TIME.minusNanos(System.nanoTime() - cutNanos));
+                }
                 links.heal();
                 sleep(SPLIT_BRAIN_TIME);
                 rejoin(old);
@@ -169,13 +214,12 @@ final class Operator {
             case PROMOTED_ON_THE_WRONG_SIDE -> {
                 links.cut(Part.DATABASES, other);
                 sleep(DETECTION_TIME);
-                String known = other.query("select @@gtid_slave_pos as position", "position");
-                other.run("stop slave", "reset slave all", "set global read_only = 0");
+                other.database().detach();
                 practice.promoted(other, other);
                 sleep(SPLIT_BRAIN_TIME);
                 links.heal();
                 sleep(SPLIT_BRAIN_TIME);
-                repoint(other, known);
+                repoint(other, "");
                 practice.promoted(master, master);
                 return List.of(other);
             }
@@ -211,6 +255,31 @@ final class Operator {
         return List.of();
     }
 
+    /** Kills the master when its replicas have received two megabytes, together, of a transaction of eight. */
+    private void killInMidTransaction(DataCentre old) {
+        String insert =
+                "insert into documents with recursive n (i) as (select 1 union all select i + 1 from n where i < 999)"
+                        + " select " + ++largeTransactions + ", i, repeat('x', 8000) from n";
+        links.limit(old);
+        CompletableFuture<String> outcome = CompletableFuture.supplyAsync(() -> {
+            try {
+                old.run(insert);
+                return "committed";
+            } catch (SQLException e) {
+                // expected with semi-sync: the server is killed while the commit waits for an ACK
+                return e.toString();
+            }
+        });
+        Awaitility.await()
+                .pollInterval(Duration.ofMillis(20))
+                .atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(links.hasReachedLimit())
+                        .as("the replicas have a part of the transaction, which is: %s", outcome.getNow("running"))
+                        .isTrue());
+        old.database().process().stop();
+        links.removeLimit();
+    }
+
     private boolean reparents() {
         return practice instanceof HeliographPractice heliograph && heliograph.reparents();
     }
@@ -225,9 +294,10 @@ final class Operator {
         if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
             long begun = Application.now();
             master = heliograph.reparent(old, isReachable);
+            long published = heliograph.published();
             // the automatic failover may have happened already
-            long promoted = isReachable ? begun : Math.min(begun, heliograph.published());
-            promotions.add(new Promotion(promoted, promoted, master));
+            long promoted = isReachable ? begun : Math.min(begun, published);
+            promotions.add(new Promotion(promoted, promoted, published, master));
             return;
         }
         if (isFenced) {
@@ -242,16 +312,15 @@ final class Operator {
         }
         if (isReachable) {
             next.run("start slave io_thread");
-            String last = old.query("select @@gtid_binlog_pos as position", "position");
-            next.awaitApplied(last);
+            next.database().awaitApplied(old.database().executed());
             next.run("stop slave io_thread");
         }
         // the old master has acknowledged what the new one has received
-        next.awaitApplied(next.query("show slave status", "Gtid_IO_Pos"));
+        next.database().awaitApplied(next.query("show slave status", "Gtid_IO_Pos"));
         position = next.query("select @@gtid_slave_pos as position", "position");
         long promoted = Application.now();
         next.run("stop slave", "reset slave all");
-        setSemiSync(next, true);
+        next.database().setSemiSync(true);
         next.run("set global read_only = 0");
         master = next;
         for (DataCentre replica : others()) {
@@ -259,7 +328,7 @@ final class Operator {
                 repoint(replica, "");
             }
         }
-        promotions.add(new Promotion(promoted, Application.now(), next));
+        promotions.add(new Promotion(promoted, Application.now(), promoted, next));
         practice.promoted(next, next);
     }
 
@@ -269,26 +338,30 @@ final class Operator {
         return last.isEmpty() ? 0 : Long.parseLong(last.substring(last.lastIndexOf('-') + 1));
     }
 
-    /** Makes the old master a replica. */
     private void rejoin(DataCentre old) throws SQLException {
-        if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
-            if (heliograph.awaitRejoin(old)) {
-                heliograph.enableAutoFailover();
-                return;
-            }
-            checkLoss(old, heliograph.errantTransactionsMessage());
-            // it has errant transactions: rebuild it
-            old.run("stop slave", "reset slave all", "reset master");
-            position = master.query("select @@gtid_slave_pos as position", "position");
+        rejoin(old, 0);
+    }
+
+    /**
+     * Makes the old master a replica.
+     *
+     * @param otherTransactions how many errant transactions it has besides the rows of the applications
+     */
+    private void rejoin(DataCentre old, int otherTransactions) throws SQLException {
+        if (!(practice instanceof HeliographPractice heliograph && heliograph.reparents())) {
+            repoint(old, position);
+            return;
         }
-        repoint(old, position);
-        if (practice instanceof HeliographPractice heliograph && heliograph.reparents()) {
-            heliograph.enableAutoFailover();
+        if (!heliograph.awaitRejoin(old, master)) {
+            checkLoss(old, otherTransactions, heliograph.errantTransactionsMessage());
+            old.database().discardErrantGtids(master.database());
+            repoint(old, "");
         }
+        heliograph.enableAutoFailover();
     }
 
     /** The nodes must count every errant transaction of a former master. */
-    private void checkLoss(DataCentre old, String message) throws SQLException {
+    private void checkLoss(DataCentre old, int otherTransactions, String message) throws SQLException {
         Set<Long> kept = new HashSet<>();
         master.rows().forEach(row -> kept.add(key(row)));
         long lost = old.rows().stream()
@@ -297,7 +370,7 @@ final class Operator {
         Matcher reported = Pattern.compile("has (\\d+) transactions").matcher(message);
         long known = reported.find() ? Long.parseLong(reported.group(1)) : 0;
         losses.add(lost);
-        if (known < lost || known > lost + RESTART_TRANSACTIONS) {
+        if (known != lost + otherTransactions) {
             throw new IllegalStateException(
                     old + " has " + lost + " rows that " + master + " lacks, but the nodes say: " + message);
         }
@@ -315,26 +388,21 @@ final class Operator {
     /**
      * Makes a server a replica of the master.
      *
-     * @param from GTID after which it replicates; empty for the last one that it has
+     * @param from MariaDB GTID after which it replicates; empty for the last one that it has
      */
     private void repoint(DataCentre replica, String from) throws SQLException {
-        // otherwise its commits would wait for a semi-sync ACK that no replica sends
-        setSemiSync(replica, false);
-        replica.run("set global read_only = 1", "stop slave");
         if (!from.isEmpty()) {
-            replica.run("set global gtid_slave_pos = '" + from + "'");
+            replica.database().setSemiSync(false);
+            replica.run("set global read_only = 1", "stop slave", "set global gtid_slave_pos = '" + from + "'");
         }
-        replica.run(
-                "change master to master_host='%s', master_port=%d, master_user='%s', master_password='%s', master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=2"
-                        .formatted(
-                                DataCentre.host(master.number()),
-                                DataCentre.DATABASE_PORT,
-                                master.database().user(),
-                                master.database().password()),
-                "start slave");
+        replica.database().repoint(master.database());
     }
 
     private static void sleep(Duration time) {
-        LockSupport.parkNanos(time.toNanos());
+        long end = System.nanoTime() + time.toNanos();
+        // parking can end early
+        while (end - System.nanoTime() > 0) {
+            LockSupport.parkNanos(end - System.nanoTime());
+        }
     }
 }

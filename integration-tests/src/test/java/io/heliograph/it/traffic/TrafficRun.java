@@ -4,8 +4,8 @@ import io.heliograph.it.traffic.Operator.Scenario;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Runs three data centres through random failovers, and reports what the applications saw. */
 public final class TrafficRun {
@@ -23,7 +24,8 @@ public final class TrafficRun {
     private TrafficRun() {}
 
     /**
-     * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered.
+     * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered; if Heliograph
+     * reparents, the rules of {@link Safety} must hold, too.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -34,17 +36,7 @@ public final class TrafficRun {
         }
         boolean isSemiSync = options.get("--semi-sync").equals("yes");
         boolean isReparenting = options.get("--practice").equals("reparent");
-        List<String> database = isSemiSync
-                ? List.of(
-                        "--rpl-semi-sync-slave-enabled=ON",
-                        // otherwise, a replica of a dead master needs five seconds to disconnect from it
-                        "--rpl-semi-sync-slave-kill-conn-timeout=1",
-                        "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
-                        "--rpl-semi-sync-master-timeout=" + (isReparenting ? 86_400_000 : 60_000),
-                        "--slave-net-timeout=4")
-                : isReparenting
-                        ? List.of("--slave-net-timeout=4", "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1")
-                        : List.of();
+        Database.Settings database = new Database.Settings(options.get("--server"), isSemiSync, isReparenting);
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
@@ -69,6 +61,9 @@ public final class TrafficRun {
                             isReparenting,
                             !isSemiSync);
             parts.add(practice);
+            if (options.containsKey("--logs") && practice instanceof HeliographPractice heliograph) {
+                parts.add(() -> heliograph.saveLogs(Path.of(options.get("--logs"))));
+            }
             status = run(options, centres, entries, links, practice) ? 0 : 1;
         } finally {
             Collections.reverse(parts);
@@ -88,38 +83,62 @@ public final class TrafficRun {
             throws Exception {
         Random random = new Random(Long.parseLong(options.get("--seed")));
         long end = System.nanoTime() + (long) (Double.parseDouble(options.get("--minutes")) * 60e9);
-        Operator operator = new Operator(
-                centres, links, practice, random, options.get("--semi-sync").equals("yes"));
+        boolean isSemiSync = options.get("--semi-sync").equals("yes");
+        boolean isReparenting = options.get("--practice").equals("reparent");
+        Operator operator = new Operator(centres, links, practice, random);
         practice.start(operator.master());
-        List<Application> applications = centres.stream().map(Application::new).toList();
-        Evidence evidence = new Evidence(centres, operator, applications, entries);
+        List<Application> applications =
+                centres.stream().map(Application::behindProxy).toList();
+        Application direct = isReparenting ? Application.direct(operator.master()) : null;
+        List<Application> writers = new ArrayList<>(applications);
+        if (direct != null) {
+            writers.add(direct);
+        }
+        Evidence evidence = new Evidence(centres, operator, writers, entries);
         boolean hasRecovered = awaitRecovery("start", operator, practice, applications);
+        int count = 0;
         // each scenario at least once, in another order each time
         for (int round = 0; hasRecovered && (round == 0 || System.nanoTime() < end); round++) {
-            List<Scenario> all = new ArrayList<>(Arrays.asList(Scenario.values()));
+            List<Scenario> all = new ArrayList<>(operator.scenarios());
             Collections.shuffle(all, random);
             for (Scenario scenario : all) {
                 if (!hasRecovered || (round > 0 && System.nanoTime() >= end)) {
                     break;
                 }
-                if (!options.get("--semi-sync").equals("yes")) {
-                    // replicas lag after a partition, and a failover would then exceed the maximum data loss
+                pin(direct, operator.master());
+                if (!isSemiSync || isReparenting) {
+                    // replicas lag after a partition, and a failover would then exceed the maximum data loss, or take
+                    // longer
                     awaitReplicas(centres, operator);
                 }
+                DataCentre old = operator.master();
+                System.out.printf(
+                        "%s scenario %d, %s; the master is %s%n", Instant.now(), ++count, scenario.title(), old);
                 long started = Application.now();
                 List<DataCentre> cut = operator.run(scenario);
                 hasRecovered = awaitRecovery(scenario.name(), operator, practice, applications);
-                evidence.add(scenario, started, Application.now(), cut);
+                evidence.add(scenario, started, old, cut);
             }
         }
-        applications.forEach(Application::close);
+        writers.forEach(Application::close);
         awaitReplicas(centres, operator);
         boolean isControl = practice instanceof CommonPractice;
-        boolean isRight = evidence.report(!isControl && options.get("--fence").equals("yes"), isControl);
+        Duration maxDataLoss = isSemiSync ? Duration.ZERO : HeliographPractice.MAX_DATA_LOSS;
+        boolean isRight = evidence.report(
+                !isControl && options.get("--fence").equals("yes"), isControl, isReparenting ? maxDataLoss : null);
         if (hasRecovered && options.containsKey("--picture")) {
             evidence.draw(Path.of(options.get("--picture")));
         }
         return hasRecovered && isRight;
+    }
+
+    /** Gives the direct application an open connection to the master. */
+    private static void pin(@Nullable Application direct, DataCentre master) {
+        if (direct != null) {
+            direct.pinTo(master);
+            long since = Application.now();
+            Awaitility.await("a direct write to " + master).atMost(SOON).until(() -> direct.hasWrittenSince(since));
+        }
     }
 
     private static boolean awaitRecovery(
@@ -148,10 +167,10 @@ public final class TrafficRun {
 
     /** Waits until all replicas have what the master has. */
     private static void awaitReplicas(List<DataCentre> centres, Operator operator) throws SQLException {
-        String last = operator.master().query("select @@gtid_binlog_pos as position", "position");
+        String last = operator.master().database().executed();
         for (DataCentre centre : centres) {
             if (centre != operator.master()) {
-                centre.awaitApplied(last);
+                centre.database().awaitApplied(last);
             }
         }
     }

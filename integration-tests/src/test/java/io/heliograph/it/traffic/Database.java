@@ -1,0 +1,318 @@
+package io.heliograph.it.traffic;
+
+import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.it.servers.MySqlServer.Release;
+import io.heliograph.it.servers.RealServer;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+
+/** The database server of a data centre, and the operator's statements that differ between MariaDB and MySQL. */
+abstract sealed class Database {
+
+    /**
+     * @param server value of {@code --server}
+     * @param isSemiSync whether a master waits for a replica before it acknowledges a row
+     * @param isReparenting whether Heliograph runs the failovers; servers then start read-only, as the documentation requires
+     */
+    record Settings(String server, boolean isSemiSync, boolean isReparenting) {}
+
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
+
+    final Settings settings;
+    final String host;
+    final String user;
+    final String password;
+    private final RealServer process;
+
+    private Database(Settings settings, String host, RealServer process, String user, String password) {
+        this.settings = settings;
+        this.host = host;
+        this.process = process;
+        this.user = user;
+        this.password = password;
+    }
+
+    /**
+     * Starts a server with empty binary logs, and creates Heliograph's account.
+     *
+     * @param inside command prefix that enters the namespace
+     */
+    static Database start(Settings settings, List<String> inside, int number) throws SQLException {
+        List<String> options = new ArrayList<>(List.of("--server-id=" + number));
+        if (settings.isReparenting()) {
+            options.add("--read-only=1");
+        }
+        String host = DataCentre.host(number);
+        return switch (settings.server()) {
+            case "mariadb" -> MariaDb.start(settings, inside, host, options);
+            case "mysql-8.0" -> MySql.start(settings, Release.V8_0, inside, host, options);
+            case "mysql-8.4" -> MySql.start(settings, Release.V8_4, inside, host, options);
+            case "mysql-9" -> MySql.start(settings, Release.V9, inside, host, options);
+            default -> throw new IllegalArgumentException("unknown server " + settings.server());
+        };
+    }
+
+    /** JDBC URL of the applications' database at a server or proxy. */
+    static String url(String address, Duration connectTimeout, Duration socketTimeout) {
+        return "jdbc:mariadb://%s/heliograph?connectTimeout=%d&socketTimeout=%d&useServerPrepStmts=false&allowPublicKeyRetrieval=true"
+                .formatted(address, connectTimeout.toMillis(), socketTimeout.toMillis());
+    }
+
+    RealServer process() {
+        return process;
+    }
+
+    String address() {
+        return host + ":" + DataCentre.DATABASE_PORT;
+    }
+
+    Connection connect() throws SQLException {
+        return DriverManager.getConnection(
+                url(address(), Duration.ofSeconds(5), Duration.ofSeconds(30)), user, password);
+    }
+
+    void run(String... statements) throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement()) {
+            for (String each : statements) {
+                statement.execute(each);
+            }
+        }
+    }
+
+    /** A column of the first row; empty without one. */
+    String query(String sql, String column) throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(sql)) {
+            String value = rows.next() ? rows.getString(column) : "";
+            return value == null ? "" : value;
+        }
+    }
+
+    /** Starts the killed server, and waits until it responds. */
+    void restart() {
+        if (!settings.isReparenting()) {
+            process.restart();
+            return;
+        }
+        // the usual check for readiness writes, which would be an errant transaction
+        process.startWithoutWaiting();
+        Awaitility.await("the restart of " + address())
+                .atMost(START_TIMEOUT)
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .until(() -> query("select 1 as one", "one").equals("1"));
+    }
+
+    /** Waits until the server has applied this {@link #executed} GTID set of another one. */
+    void awaitApplied(String gtids) {
+        Awaitility.await(address() + " to apply " + gtids)
+                .atMost(CATCH_UP_TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .pollInSameThread()
+                .until(() -> query("select " + waitFunction() + "('" + gtids + "', 10) as result", "result")
+                        .equals("0"));
+    }
+
+    /** How long an application waits between two rows. */
+    abstract Duration writePause();
+
+    abstract String waitFunction();
+
+    /** The GTIDs in the binary log. */
+    abstract String executed() throws SQLException;
+
+    /** Whether commits wait for a semi-sync ACK; does nothing in an asynchronous cluster. */
+    abstract void setSemiSync(boolean isOn) throws SQLException;
+
+    /** Makes a replica writable, without a source. */
+    abstract void detach() throws SQLException;
+
+    /** Makes the server a read-only replica. */
+    abstract void repoint(Database master) throws SQLException;
+
+    /**
+     * Stands in for the rebuild of a former master: removes its errant GTIDs, so that it can replicate. The errant rows stay, as evidence.
+     */
+    abstract void discardErrantGtids(Database master) throws SQLException;
+
+    private static final class MariaDb extends Database {
+
+        private MariaDb(Settings settings, String host, MariaDbServer server) {
+            super(settings, host, server, server.user(), server.password());
+        }
+
+        static Database start(Settings settings, List<String> inside, String host, List<String> options)
+                throws SQLException {
+            options.addAll(List.of("--log-bin", "--log-slave-updates", "--binlog-format=row"));
+            if (settings.isSemiSync()) {
+                options.addAll(List.of(
+                        "--rpl-semi-sync-slave-enabled=ON",
+                        // otherwise, a replica of a dead master needs five seconds to disconnect from it
+                        "--rpl-semi-sync-slave-kill-conn-timeout=1",
+                        "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
+                        "--rpl-semi-sync-master-timeout=" + (settings.isReparenting() ? 86_400_000 : 60_000),
+                        "--slave-net-timeout=4"));
+            } else if (settings.isReparenting()) {
+                options.addAll(
+                        List.of("--slave-net-timeout=4", "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1"));
+            }
+            Database database = new MariaDb(
+                    settings,
+                    host,
+                    MariaDbServer.startAt(inside, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
+            database.run(
+                    "reset master",
+                    "set sql_log_bin = 0",
+                    "create user helio@'%' identified by 'observe'",
+                    "grant slave monitor, replication slave, replication slave admin, replication master admin, read only admin, binlog monitor,"
+                            + " connection admin, process, reload on *.* to helio@'%'");
+            return database;
+        }
+
+        @Override
+        String waitFunction() {
+            return "master_gtid_wait";
+        }
+
+        @Override
+        Duration writePause() {
+            return Duration.ofMillis(10);
+        }
+
+        @Override
+        String executed() throws SQLException {
+            return query("select @@gtid_binlog_pos as gtids", "gtids");
+        }
+
+        @Override
+        void setSemiSync(boolean isOn) throws SQLException {
+            if (settings.isSemiSync()) {
+                run("set global rpl_semi_sync_master_enabled = " + isOn);
+            }
+        }
+
+        @Override
+        void detach() throws SQLException {
+            run("stop slave", "reset slave all", "set global read_only = 0");
+        }
+
+        @Override
+        void repoint(Database master) throws SQLException {
+            // otherwise its commits would wait for a semi-sync ACK that no replica sends
+            setSemiSync(false);
+            run(
+                    "set global read_only = 1",
+                    "stop slave",
+                    "change master to master_host='%s', master_port=%d, master_user='%s', master_password='%s', master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=2"
+                            .formatted(master.host, DataCentre.DATABASE_PORT, user, password),
+                    "start slave");
+        }
+
+        @Override
+        void discardErrantGtids(Database master) throws SQLException {
+            String promotedAt = master.query("select @@gtid_slave_pos as gtids", "gtids");
+            run("stop slave", "reset slave all", "reset master", "set global gtid_slave_pos = '" + promotedAt + "'");
+        }
+    }
+
+    /** Has MySQL's default applier threads, retry count and durability, and the settings that the documentation requires. */
+    private static final class MySql extends Database {
+
+        private final Release release;
+
+        private MySql(Settings settings, Release release, String host, MySqlServer server) {
+            super(settings, host, server, server.user(), server.password());
+            this.release = release;
+        }
+
+        static Database start(
+                Settings settings, Release release, List<String> inside, String host, List<String> options)
+                throws SQLException {
+            options.addAll(List.of(
+                    // the namespaces have no name server
+                    "--skip-name-resolve",
+                    "--replica-net-timeout=4",
+                    "--innodb-flush-log-at-trx-commit=1",
+                    "--sync-binlog=1"));
+            if (settings.isSemiSync()) {
+                options.add(release.semiSyncPlugins());
+                options.add("--" + release.semiSync(true) + "timeout=86400000");
+            }
+            Database database = new MySql(
+                    settings,
+                    release,
+                    host,
+                    MySqlServer.startAt(
+                            release, inside, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
+            database.run(
+                    release.resetBinaryLogs(),
+                    "set sql_log_bin = 0",
+                    "create user helio@'%' identified by 'observe'",
+                    "grant replication client, replication slave, replication_slave_admin, system_variables_admin, connection_admin,"
+                            + " system_user, process, reload on *.* to helio@'%'");
+            return database;
+        }
+
+        @Override
+        String waitFunction() {
+            return "wait_for_executed_gtid_set";
+        }
+
+        /** At MariaDB's rate, the replicas fall behind on a busy machine, and switchovers are refused. */
+        @Override
+        Duration writePause() {
+            return Duration.ofMillis(30);
+        }
+
+        @Override
+        String executed() throws SQLException {
+            return query("select @@global.gtid_executed as gtids", "gtids");
+        }
+
+        @Override
+        void setSemiSync(boolean isOn) throws SQLException {
+            if (settings.isSemiSync()) {
+                run("set global " + release.semiSync(true) + "enabled = " + isOn);
+            }
+        }
+
+        @Override
+        void detach() throws SQLException {
+            run("stop replica", "reset replica all", "set global read_only = 0");
+        }
+
+        @Override
+        void repoint(Database master) throws SQLException {
+            setSemiSync(false);
+            if (settings.isSemiSync()) {
+                run("set global " + release.semiSync(false) + "enabled = 1");
+            }
+            run(
+                    "set global super_read_only = 1",
+                    "stop replica",
+                    "change replication source to source_host = '%s', source_port = %d, source_user = '%s', source_password = '%s', source_auto_position = 1, source_heartbeat_period = 2, get_source_public_key = 1"
+                            .formatted(master.host, DataCentre.DATABASE_PORT, user, password),
+                    "start replica");
+        }
+
+        @Override
+        void discardErrantGtids(Database master) throws SQLException {
+            run("stop replica", "reset replica all");
+            String common = query(
+                    "select gtid_subtract(@@global.gtid_executed, gtid_subtract(@@global.gtid_executed, '%s')) as gtids"
+                            .formatted(master.executed()),
+                    "gtids");
+            run(release.resetBinaryLogs(), "set global gtid_purged = '" + common + "'");
+        }
+    }
+}

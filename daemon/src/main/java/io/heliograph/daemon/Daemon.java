@@ -469,7 +469,7 @@ public final class Daemon implements AutoCloseable {
 
     /**
      * Forwards state changes to the delivery and the snapshot scheduler. The log applies entries while it opens, before the scheduler
-     * exists, so that the newest master change is replayed in {@link #listen}.
+     * exists, so that the newest request for a snapshot is replayed in {@link #listen}.
      */
     private static final class DeferredStateListener implements StateListener {
 
@@ -480,7 +480,7 @@ public final class Daemon implements AutoCloseable {
         synchronized void listen(SnapshotScheduler scheduler) {
             snapshots = scheduler;
             if (missed > 0) {
-                scheduler.masterChanged(missed);
+                scheduler.request(missed);
             }
         }
 
@@ -497,8 +497,13 @@ public final class Daemon implements AutoCloseable {
             if (snapshots == null) {
                 missed = Math.max(missed, index);
             } else {
-                snapshots.masterChanged(index);
+                snapshots.request(index);
             }
+        }
+
+        @Override
+        public void configurationChanged(long index) {
+            masterChanged(index);
         }
 
         @Override

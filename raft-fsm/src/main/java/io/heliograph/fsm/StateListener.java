@@ -14,6 +14,9 @@ public interface StateListener {
     /** The command at {@code index} changed the master of a cluster. */
     default void masterChanged(long index) {}
 
+    /** The command at {@code index} added, removed, configured, paused or resumed clusters. Routine commands never do. */
+    default void configurationChanged(long index) {}
+
     /** A snapshot replaced the whole state. */
     default void restored() {}
 }

@@ -81,6 +81,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateMachine {
 
+    /** See {@link StateListener#configurationChanged}. {@code SET_MASTER} can add a cluster. */
+    private static final Set<Command.Type> CONFIGURING = Set.of(
+            Command.Type.ADD_CLUSTER,
+            Command.Type.SET_MASTER,
+            Command.Type.CONFIGURE_CLUSTER,
+            Command.Type.SET_ALIAS,
+            Command.Type.REMOVE_CLUSTER,
+            Command.Type.DELETE_CLUSTER,
+            Command.Type.PAUSE,
+            Command.Type.SUSPEND_FAILOVER,
+            Command.Type.ACKNOWLEDGE);
+
     private final int highestLevel;
     private final SnapshotCodec snapshots;
     private final StateListener listener;
@@ -132,10 +144,13 @@ public final class StateMachine {
                     "command " + index + " was applied already, the last one is " + now.lastIndex());
         }
         Command decoded = CommandCodec.decode(bytes);
-        CommandResult result = decoded instanceof Attributed attributed
-                ? decide(now, index, attributed.command(), attributed.by())
-                : decide(now, index, decoded, "");
+        Command command = decoded instanceof Attributed attributed ? attributed.command() : decoded;
+        CommandResult result =
+                decide(now, index, command, decoded instanceof Attributed attributed ? attributed.by() : "");
         now.applied(index);
+        if (result instanceof Done done && done.changed() && CONFIGURING.contains(command.type())) {
+            listener.configurationChanged(index);
+        }
         changeListeners.forEach(Runnable::run);
         return ResultCodec.encode(result);
     }

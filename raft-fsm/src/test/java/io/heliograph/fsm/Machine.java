@@ -31,6 +31,9 @@ final class Machine implements StateListener {
     /** Log indexes of the changes of master, each of which makes the node take a snapshot. */
     final List<Long> masterChanges = new ArrayList<>();
 
+    /** Log indexes of the changes of configuration, which do the same. */
+    final List<Long> configurationChanges = new ArrayList<>();
+
     final StateMachine machine;
     private long index;
 
@@ -54,6 +57,11 @@ final class Machine implements StateListener {
     public void masterChanged(long at) {
         masterChanges.add(at);
         events.add("masterChanged " + at);
+    }
+
+    @Override
+    public void configurationChanged(long at) {
+        configurationChanges.add(at);
     }
 
     @Override

@@ -145,7 +145,7 @@ public record Configuration(
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**
-     * @param afterFailover Delay between a change of master and the snapshot that every node then takes.
+     * @param afterFailover Delay between a change of a master or of a cluster's configuration and the snapshot that every node then takes.
      */
     public record Snapshot(@Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
 

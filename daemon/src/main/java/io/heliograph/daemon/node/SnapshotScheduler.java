@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a snapshot shortly after a master changes, so that a restarted node does not replay old masters, and when the log is
- * long. Several changes share one snapshot. It is repeated until its index covers the latest change.
+ * Takes a snapshot shortly after a master or the configuration of a cluster changes, and when the log is long: until a
+ * restarted node has a quorum, its state is its last snapshot. Several changes share one snapshot. It is repeated until its index covers the latest change.
  *
  * <p>Threads: any.
  */
 public final class SnapshotScheduler implements AutoCloseable {
 
-    /** Number of entries since the last snapshot that trigger a snapshot without a change of master. */
+    /** Number of entries since the last snapshot that trigger a snapshot without a request. */
     static final long MAX_ENTRIES = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
@@ -50,8 +50,8 @@ public final class SnapshotScheduler implements AutoCloseable {
         delay = next;
     }
 
-    /** Reports that a master changed at this index of the log. Does not block. */
-    public void masterChanged(long index) {
+    /** Requests a snapshot that covers this index of the log. Does not block. */
+    public void request(long index) {
         latestChange.accumulateAndGet(index, Math::max);
         schedule(delay);
     }
@@ -70,10 +70,10 @@ public final class SnapshotScheduler implements AutoCloseable {
         }
         snapshot().whenComplete((index, error) -> {
             if (error != null) {
-                LOG.warn("Snapshot after a change of master failed: {}; retrying", error.getMessage());
+                LOG.warn("Snapshot after a change of master or configuration failed: {}; retrying", error.getMessage());
                 schedule(RETRY);
             } else if (index < target) {
-                LOG.warn("Snapshot at index {} does not cover the change of master at {}; retrying", index, target);
+                LOG.warn("Snapshot at index {} does not cover the change at {}; retrying", index, target);
                 schedule(RETRY);
             }
         });

@@ -191,7 +191,10 @@ public final class Daemon implements AutoCloseable {
         sighup.attach(() -> reloadOnSignal(reload));
         StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, tokens);
 
-        delivery.setQuorumCheck(() -> log.status().lastContact(), () -> log.barrier(EPOCH_TIMEOUT));
+        delivery.setQuorumCheck(
+                () -> log.status().lastContact(),
+                () -> log.barrier(EPOCH_TIMEOUT),
+                configuration.kv().masterPrefix());
         delivery.start();
         topology.start();
         startTasks(node, writes, parts);

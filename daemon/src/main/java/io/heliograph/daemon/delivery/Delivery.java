@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Runs one worker per store of this node. Each has its own thread and state, so that no store delays another.
  *
  * <p>Nothing is delivered before {@link #open}: after a start, the node's state is stale until it has caught up with
- * the leader.
+ * the leader. Until then, a worker can only blank masters, see {@link StoredMasters}.
  *
  * <p>Threads: any.
  */
@@ -50,6 +51,7 @@ public final class Delivery implements AutoCloseable {
     private volatile Map<String, DeliveryWorker> workers = Map.of();
 
     private volatile String lastStore = "";
+    private volatile String masterPrefix = "";
     private volatile Supplier<Duration> lastContact = () -> Duration.ZERO;
     private volatile Supplier<CompletableFuture<?>> barrier = () -> CompletableFuture.completedFuture(null);
 
@@ -129,8 +131,10 @@ public final class Delivery implements AutoCloseable {
      * @param since time since this node was last known to be up to date
      * @param catchUp completes when this node has applied all entries committed before the call; exceptionally without
      *     a quorum
+     * @param prefix key prefix of masters
      */
-    public void setQuorumCheck(Supplier<Duration> since, Supplier<CompletableFuture<?>> catchUp) {
+    public void setQuorumCheck(Supplier<Duration> since, Supplier<CompletableFuture<?>> catchUp, String prefix) {
+        masterPrefix = prefix;
         lastContact = since;
         barrier = catchUp;
     }
@@ -230,12 +234,18 @@ public final class Delivery implements AutoCloseable {
 
     private void run(DeliveryWorker worker, @Nullable DeliveryTimes ownTimes) {
         try {
+            while (isCurrent(worker) && worker.store().quorum().isEnabled() && !opened.await(1, TimeUnit.SECONDS)) {
+                step(worker, () -> {
+                    worker.stepBeforeCatchUp(masterPrefix);
+                    return Duration.ZERO;
+                });
+            }
             opened.await();
-            while (!closed && workers.get(worker.store().name()) == worker) {
+            while (isCurrent(worker)) {
                 if (worker.awaitWork() && writesLast(worker)) {
                     Thread.sleep(LAST_STORE_DELAY.toMillis());
                 }
-                Duration pause = step(worker);
+                Duration pause = step(worker, worker::step);
                 notifier.signal();
                 if (ownTimes != null) {
                     ownTimes.update(worker::isHeld);
@@ -247,10 +257,14 @@ public final class Delivery implements AutoCloseable {
         }
     }
 
+    private boolean isCurrent(DeliveryWorker worker) {
+        return !closed && workers.get(worker.store().name()) == worker;
+    }
+
     /** Runs one step. An unexpected exception must not stop delivery to the store. */
-    private static Duration step(DeliveryWorker worker) {
+    private static Duration step(DeliveryWorker worker, Supplier<Duration> step) {
         try {
-            return worker.step();
+            return step.get();
         } catch (RuntimeException | Error e) {
             LOG.error(
                     "Unexpected error while delivering to {}; continuing",

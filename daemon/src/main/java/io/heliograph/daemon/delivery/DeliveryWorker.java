@@ -4,6 +4,7 @@ import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoreResult.AlreadyCurrent;
 import io.heliograph.kv.StoreResult.Conflict;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Level-triggered: a change only marks a head as due. The worker then writes the newest write set of that head. After an
  * outage, the store gets each head once, however often it changed.
  *
- * <p>Threads: {@link #step} and {@link #awaitWork} belong to the worker's own thread; any thread may call the rest.
+ * <p>Threads: {@link #step}, {@link #stepBeforeCatchUp} and {@link #awaitWork} belong to the worker's own thread; any thread may call the rest.
  */
 final class DeliveryWorker {
 
@@ -69,6 +70,9 @@ final class DeliveryWorker {
 
     /** Whether the store responded to a write since the last successful read: then it is up, though it cannot be read. */
     private boolean respondedSinceRead;
+
+    /** Whether {@link #stepBeforeCatchUp} has blanked the masters. */
+    private boolean isBlanked;
 
     /**
      * @param owner this group as the owner of the store
@@ -142,17 +146,7 @@ final class DeliveryWorker {
      * @return how long to wait before the next step
      */
     Duration step() {
-        if (store.quorum().hasChanged()) {
-            List<String> masters = desiredState().all().stream()
-                    .filter(KeyLayout::publishesMaster)
-                    .map(WriteSet::head)
-                    .toList();
-            backlog.add(masters);
-            masters.stream().map(heads::get).filter(Objects::nonNull).forEach(head -> {
-                head.delivered = null;
-                head.needsRepair = true;
-            });
-        }
+        checkQuorum();
         // no drift check while isolated: this node and another one that shares the store would keep undoing each
         // other's repairs
         if (!store.quorum().isBlank() && (!health.isDown() || backlog.isIdle())) {
@@ -166,6 +160,45 @@ final class DeliveryWorker {
         List<StoreResult> results = write(batch);
         metrics.took(store.name(), Duration.ofNanos(System.nanoTime() - started));
         return settle(batch, results);
+    }
+
+    /**
+     * Replaces {@link #step} until this node has caught up after its start: blanks the masters without a quorum, and
+     * writes nothing else.
+     *
+     * @param prefix key prefix of masters
+     */
+    void stepBeforeCatchUp(String prefix) {
+        Owner group = owner.get();
+        if (group.group() == 0) {
+            return; // without a snapshot, this node cannot tell the keys of its group from those of a namesake
+        }
+        checkQuorum();
+        if (store.quorum().isBlank() && !isBlanked) {
+            try {
+                store.adapter().writeAs(group);
+                new StoredMasters(store, prefix, group.epoch()).blank();
+                isBlanked = true;
+                responded();
+            } catch (StoreException e) {
+                health.failed(String.valueOf(e.getMessage()));
+            }
+        }
+    }
+
+    /** Queues all masters for a repair when they must be blanked or restored. */
+    private void checkQuorum() {
+        if (store.quorum().hasChanged()) {
+            List<String> masters = desiredState().all().stream()
+                    .filter(KeyLayout::publishesMaster)
+                    .map(WriteSet::head)
+                    .toList();
+            backlog.add(masters);
+            masters.stream().map(heads::get).filter(Objects::nonNull).forEach(head -> {
+                head.delivered = null;
+                head.needsRepair = true;
+            });
+        }
     }
 
     private void apply(DriftCheck.ScanReport report) {

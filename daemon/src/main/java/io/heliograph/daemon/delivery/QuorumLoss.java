@@ -44,7 +44,7 @@ final class QuorumLoss {
 
     /** Re-evaluates the quorum. Returns whether the masters must be written again. */
     boolean hasChanged() {
-        if (limit.isZero()) {
+        if (!isEnabled()) {
             return false;
         }
         boolean isLost = lastContact.get().compareTo(limit) > 0;
@@ -78,6 +78,10 @@ final class QuorumLoss {
         boolean isDone = !catchUp.isCompletedExceptionally();
         catchUp = null;
         return isDone;
+    }
+
+    boolean isEnabled() {
+        return !limit.isZero();
     }
 
     boolean isBlank() {

@@ -13,6 +13,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A store and the layout of its keys. Converts write sets of the desired state to the store's layout and writes them.
@@ -49,6 +50,11 @@ record StoreWithLayout(
                 Optional<WriteSet> converted = arrange(set);
                 if (converted.isPresent() && isOfRemovedCluster(set) && !isBehind(set, converted.get())) {
                     converted = Optional.empty();
+                } else if (converted.isPresent() && isOfRemovedCluster(set) && quorum.isEnabled()) {
+                    // it may have been blanked before a restart, and the drift check skips removed clusters
+                    omitted.add(
+                            Optional.of(adapter.repair(List.of(converted.get())).get(0)));
+                    continue;
                 }
                 converted.ifPresent(arranged::add);
                 omitted.add(converted.isPresent() ? Optional.empty() : Optional.of(new AlreadyCurrent()));
@@ -85,14 +91,12 @@ record StoreWithLayout(
         }
     }
 
-    /** Whether {@code value} is what the master's head key holds when it is blanked. */
+    /** Whether {@code value} is what the master's head key holds when it is blanked, also by {@link StoredMasters}. */
     boolean isBlank(String head, String value) {
-        return desired.get()
-                .get(head)
-                .filter(set -> !set.isBlank() && KeyLayout.publishesMaster(set))
-                .flatMap(set -> layout.arrange(KeyLayout.withoutMaster(set)))
-                .filter(set -> set.entries().get(0).value().equals(value))
-                .isPresent();
+        return desired.get().get(head).filter(set -> !set.isBlank() && KeyLayout.publishesMaster(set)).stream()
+                .flatMap(set -> Stream.of(set.blank(), KeyLayout.blank(head, set.revision())))
+                .flatMap(set -> layout.arrange(set).stream())
+                .anyMatch(set -> set.entries().get(0).value().equals(value));
     }
 
     private Optional<WriteSet> arrange(WriteSet set) {

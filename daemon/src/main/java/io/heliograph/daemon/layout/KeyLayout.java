@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Master;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.MasterService;
+import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,7 +111,8 @@ public final class KeyLayout {
         return templates;
     }
 
-    private boolean isClassic() {
+    /** Whether the keys are the classic five. Only then can a plain entry have a key that a master could have. */
+    public boolean isClassic() {
         return lines.isEmpty() && json.isEmpty();
     }
 
@@ -150,6 +152,15 @@ public final class KeyLayout {
     /** The write set with empty values if it publishes a master; plain entries stay. */
     public static WriteSet withoutMaster(WriteSet set) {
         return publishesMaster(set) ? set.blank() : set;
+    }
+
+    /** The write set, in the classic layout and without a time, that empties the keys of the master with this head. */
+    public static WriteSet blank(String head, Revision revision) {
+        return new WriteSet(
+                revision,
+                PublishedMaster.SUFFIXES.stream()
+                        .map(suffix -> new Entry(head + suffix, ""))
+                        .toList());
     }
 
     /** Whether the write set has the keys of a cluster. */
@@ -229,7 +240,7 @@ public final class KeyLayout {
                 : templates().stream().anyMatch(template -> template.matches(key, masterPrefix));
     }
 
-    /** Paths that contain all keys of masters; an empty path if a key begins with the alias. */
+    /** Paths that contain all keys of masters, that of the head key first; an empty path if a key begins with the alias. */
     public Set<String> roots(String masterPrefix) {
         if (isClassic()) {
             return Set.of(masterPrefix);

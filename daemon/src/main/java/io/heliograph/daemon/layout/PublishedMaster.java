@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 record PublishedMaster(String prefix, String alias, @Nullable Master masterOrNull) {
 
     /** Suffixes of a master's keys, after the head. */
-    private static final List<String> SUFFIXES = new Master(new HostPort("none", 1), "", "")
+    static final List<String> SUFFIXES = new Master(new HostPort("none", 1), "", "")
             .entries("a", "b").stream()
                     .map(entry -> entry.key().substring("a/b".length()))
                     .toList();

@@ -435,6 +435,7 @@ class HaProxyIT {
                     .get(0);
             try (HeliographGroup group = HeliographGroup.builder()
                             .withAuthentication(credentials)
+                            .snapshotAfterFailover(Duration.ofMillis(500))
                             .storeFor("dc1", Stores.consul("plain", plain))
                             .storeFor("dc1", store)
                             .start();
@@ -460,6 +461,17 @@ class HaProxyIT {
                 }
                 group.node("dc2").start();
                 all.forEach(proxy -> proxy.awaitMaster(db1.address()));
+
+                // the node restarts before it has blanked the keys
+                HeliographNode isolated = group.node("dc1");
+                isolated.kill9();
+                group.node("dc2").kill9();
+                assertThat(blanked.master()).contains(db1.address());
+                isolated.start();
+                blanked.awaitRejection();
+                assertThat(open.master()).contains(db1.address());
+                group.node("dc2").start();
+                blanked.awaitMaster(db1.address());
             }
         }
     }

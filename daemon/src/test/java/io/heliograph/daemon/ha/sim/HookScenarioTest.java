@@ -283,6 +283,34 @@ class HookScenarioTest extends Scenario {
         assertThat(sim.status().message()).contains("would exceed the maximum data loss");
     }
 
+    @Test
+    void when_the_master_returns_writable_without_its_last_transactions_then_it_is_fenced_before_pre_promote() {
+        start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, FAILS));
+        cutFromMaster(last);
+        sim.run(300);
+        db1.kill();
+        expectCommand("failover orders --candidate db2:3306 --force");
+
+        db1.rebuildFrom(last); // as if the crash had lost what db3 lacks
+        db1.setWritable();
+
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+        assertThat(sim.cluster().isDemoting()).isTrue();
+    }
+
+    @Test
+    void when_the_master_returns_without_its_last_transactions_then_a_veto_still_holds() {
+        start(PRE_FAILOVER, FAILS);
+        cutFromMaster(last);
+        sim.run(300);
+        db1.kill();
+        expectCommand("failover orders --force");
+
+        db1.rebuildFrom(last);
+
+        expectNoPromotion(5_000);
+    }
+
     /** Seed 160. */
     @Test
     void when_the_old_master_cannot_be_made_read_only_then_a_forced_failover_still_runs_pre_promote() {

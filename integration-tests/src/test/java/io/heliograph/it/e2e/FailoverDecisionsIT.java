@@ -8,10 +8,6 @@ import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.MariaDbReplicas;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -84,14 +80,6 @@ class FailoverDecisionsIT extends ReparentFixture {
                         topology().path("condition").asText())
                 .as(() -> topology().toString())
                 .isEqualTo(condition));
-    }
-
-    /** As the documentation asks for. */
-    private void configureReadOnlyStart(int server) throws SQLException, IOException {
-        Files.writeString(
-                Path.of(query(server, "select @@global.init_file")),
-                "set global read_only = 1;\n",
-                StandardOpenOption.APPEND);
     }
 
     // ---- maintenance, pauses and restarts

@@ -13,7 +13,10 @@ import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.SharedGroup;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -191,5 +194,13 @@ abstract class ReparentFixture {
                         "HELIOGRAPH_ENDPOINTS",
                         group.awaitLeader().httpUri().toString()));
         assertThat(result.exitCode()).as(command + ": " + result).isZero();
+    }
+
+    /** As the documentation asks for. */
+    void configureReadOnlyStart(int server) throws SQLException, IOException {
+        Files.writeString(
+                Path.of(query(server, "select @@global.init_file")),
+                "set global read_only = 1;\n",
+                StandardOpenOption.APPEND);
     }
 }

@@ -190,6 +190,39 @@ class ReparentIT extends ReparentFixture {
         }
     }
 
+    @Test
+    void when_the_semi_sync_timeout_is_ordinary_then_it_survives_a_restart_within_the_delay_and_a_failover()
+            throws Exception {
+        String waits =
+                "select concat(@@read_only + 0, ' ', @@rpl_semi_sync_master_enabled + 0, ' ', @@rpl_semi_sync_master_timeout)";
+        replicateSemiSynchronously();
+        databases.run(1, "set global rpl_semi_sync_master_timeout = 3000");
+        configureReadOnlyStart(1);
+        runInShell(
+                "heliograph cluster configure orders --auto-failover --max-data-loss 5s --failover-delay 5m --prefer "
+                        + address(2));
+        awaitReady(2);
+
+        databases.server(1).stop();
+        await("the delay").atMost(SOON).until(() -> topology().toString().contains("has been dead for 300 s"));
+        databases.server(1).startWithoutWaiting();
+
+        await("the restarted master").atMost(SOON).ignoreExceptions().untilAsserted(() -> assertThat(query(1, waits))
+                .isEqualTo("0 1 3000"));
+        awaitReparentDone(group.awaitLeader());
+        runInShell("heliograph cluster configure orders --failover-delay default");
+        awaitReady(2);
+        databases.server(1).stop();
+
+        await("the new master").atMost(SOON).untilAsserted(() -> assertThat(query(2, waits))
+                .isEqualTo("0 1 3000"));
+        await("its semi-sync replica").atMost(SOON).until(() -> query(
+                        2,
+                        "select variable_value from information_schema.global_status where variable_name = 'RPL_SEMI_SYNC_MASTER_CLIENTS'")
+                .equals("1"));
+        assertThat(topology().path("lastOperation").toString()).contains("may be lost");
+    }
+
     @Tag("quick")
     @Test
     void when_failover_is_automatic_then_a_replica_is_promoted_without_a_lost_write() throws Exception {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TcpRelay;
@@ -22,6 +23,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -102,6 +105,90 @@ class MySqlReleasesIT {
         }
     }
 
+    /** Follows {@code docs/how-to/upgrade-databases.md}. Runs only on request: the three upgrades of data directories take more than a minute. */
+    @Test
+    @EnabledIfSystemProperty(named = "heliograph.upgrade-databases", matches = "true")
+    void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
+            throws Exception {
+        startServers(Release.V8_0);
+        servers.get(0).run("grant system_user on *.* to " + ADMIN);
+        try (HeliographGroup group = startNode();
+                WritingApplication application = WritingApplication.start(
+                        servers.stream().map(MySqlServer::jdbcUrl).toList())) {
+            HeliographNode node = group.awaitLeader();
+            await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
+                            CLUSTER, Map.of("autoFailover", true))
+                    .orThrow());
+            upgrade(group, servers.get(1));
+            assertThat(topology(node).at("/readiness/candidate").asText())
+                    .isEqualTo(servers.get(2).address());
+            upgrade(group, servers.get(2));
+
+            assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
+                            .orThrow()
+                            .path("blockers")
+                            .findValuesAsText("name"))
+                    .containsOnly("older-version");
+            heliograph(
+                    group,
+                    "switchover orders --ignore older-version --candidate "
+                            + servers.get(1).address());
+            await("the switchover")
+                    .atMost(SOON)
+                    .until(() ->
+                            topology(node).at("/lastOperation/phase").asText().equals("done"));
+            upgrade(group, servers.get(0));
+
+            heliograph(group, "switchover orders --candidate " + servers.get(0).address());
+            application.awaitWrites(20);
+            application.stop();
+            assertThat(application.missingOn(0)).isEmpty();
+            assertThat(servers.get(0).query("select @@rpl_semi_sync_source_enabled"))
+                    .isEqualTo("1");
+            System.out.printf("MySQL 8.0 to 8.4: no writes for %s ms%n", application.pauses());
+        }
+    }
+
+    private static void upgrade(HeliographGroup group, MySqlServer replica) {
+        HeliographNode node = group.awaitLeader();
+        heliograph(group, "maintenance " + replica.address() + " --for 1h");
+        await("the end of its ACKs").atMost(SOON).until(() -> isReadyWithout(node, "do not stop it"));
+        replica.upgrade(
+                Release.V8_0,
+                Release.V8_4,
+                Map.of(
+                        Release.V8_0.semiSyncPlugins(),
+                        Release.V8_4.semiSyncPlugins(),
+                        "--read-only=0",
+                        "--read-only=1"));
+        await("the upgraded server")
+                .atMost(Patience.seconds(120))
+                .ignoreExceptions()
+                .until(() -> replica.query("select @@version").startsWith("8.4"));
+        heliograph(group, "resume --server " + replica.address());
+        await("its backlog")
+                .atMost(SOON)
+                .until(() -> node.get("/health/replica/orders/" + replica.address() + "?max-lag=1s")
+                                .status()
+                        == 200);
+        await("its ACKs").atMost(SOON).untilAsserted(() -> {
+            assertThat(replica.query("select @@rpl_semi_sync_replica_enabled")).isEqualTo("1");
+            assertThat(topology(node).path("condition").asText())
+                    .as("%s", topology(node))
+                    .isEqualTo("none");
+        });
+    }
+
+    private static boolean isReadyWithout(HeliographNode node, String warning) {
+        JsonNode readiness = topology(node).path("readiness");
+        return readiness.path("ready").asBoolean() && !readiness.toString().contains(warning);
+    }
+
+    private static void heliograph(HeliographGroup group, String command) {
+        CliResult result = group.cli((command + " -e " + group.awaitLeader().httpUri()).split(" "));
+        assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+    }
+
     /** At least one replica receives part of a transaction of many events; both share the limit of the relay. */
     private static void crashInMidTransaction(MySqlServer master, TcpRelay relay) {
         relay.freezeAfter(2_000_000);
@@ -123,7 +210,11 @@ class MySqlReleasesIT {
     private void startServers(Release release) throws SQLException {
         servers = Concurrently.start(IntStream.rangeClosed(1, 3)
                 .<Supplier<MySqlServer>>mapToObj(id -> () -> MySqlServer.start(
-                        release, "--server-id=" + id, "--replica-net-timeout=4", release.semiSyncPlugins()))
+                        release,
+                        "--server-id=" + id,
+                        "--replica-net-timeout=4",
+                        "--read-only=0",
+                        release.semiSyncPlugins()))
                 .toList());
         MySqlServer master = servers.get(0);
         for (MySqlServer replica : servers.subList(1, 3)) {

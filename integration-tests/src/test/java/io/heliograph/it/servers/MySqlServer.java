@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** A MySQL server with TLS, a database and an account for tests. */
 public final class MySqlServer extends RealServer {
@@ -48,11 +49,13 @@ public final class MySqlServer extends RealServer {
         }
     }
 
+    private final ProcessHost process;
     private final String address;
     private final int port;
 
-    private MySqlServer(ServerHost host, String address, int port) {
+    private MySqlServer(ProcessHost host, String address, int port) {
         super("mysql", host);
+        this.process = host;
         this.address = address;
         this.port = port;
     }
@@ -92,11 +95,9 @@ public final class MySqlServer extends RealServer {
      */
     public static MySqlServer startAt(
             Release release, List<String> commandPrefix, String address, int port, String... options) {
-        Path binary =
-                ServerBinaries.mysqld(release).orElseThrow(() -> ServerBinaries.missing("mysql " + release.series()));
         TestDirectory directory = TestDirectory.create("mysql");
         Path data = directory.path().resolve("data");
-        List<String> command = new ArrayList<>(List.of(binary.toString()));
+        List<String> command = new ArrayList<>(List.of(binary(release)));
         if ("root".equals(System.getProperty("user.name"))) {
             command.add("--user=root");
         }
@@ -123,6 +124,24 @@ public final class MySqlServer extends RealServer {
         MySqlServer server = new MySqlServer(new ProcessHost(directory, command), address, port);
         server.startAndWait();
         return server;
+    }
+
+    private static String binary(Release release) {
+        return ServerBinaries.mysqld(release)
+                .orElseThrow(() -> ServerBinaries.missing("mysql " + release.series()))
+                .toString();
+    }
+
+    /**
+     * Shuts the server down, and starts another release on the same data, without waiting.
+     *
+     * @param options replacements for options of its command line
+     */
+    public void upgrade(Release from, Release to, Map<String, String> options) {
+        process.terminate();
+        process.replaceInCommand(Map.of(binary(from), binary(to)));
+        process.replaceInCommand(options);
+        startWithoutWaiting();
     }
 
     /** {@code host:port}. */

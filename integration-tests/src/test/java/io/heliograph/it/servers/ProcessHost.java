@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -21,7 +22,7 @@ public final class ProcessHost implements ServerHost {
     private static final Duration EXIT_TIMEOUT = Patience.seconds(60);
 
     private final TestDirectory directory;
-    private final List<String> command;
+    private volatile List<String> command;
     private final Path output;
     private volatile @Nullable Process process;
 
@@ -34,6 +35,13 @@ public final class ProcessHost implements ServerHost {
         this.directory = directory;
         this.command = List.copyOf(command);
         this.output = ProcessLogs.fileFor(directory);
+    }
+
+    /** Changes the words of the command line for the next start. */
+    void replaceInCommand(Map<String, String> replacements) {
+        command = command.stream()
+                .map(word -> replacements.getOrDefault(word, word))
+                .toList();
     }
 
     @Override

@@ -56,6 +56,9 @@ public record ServerStatus(
     /** Placeholder for a server that has not been probed successfully. */
     public static final ServerStatus UNKNOWN = of("", "", GtidSet.NONE);
 
+    /** Part of each blocker or probe error that is caused by the server's version. */
+    public static final String UNSUPPORTED = ", which is not supported; upgrade it to ";
+
     /** With a shorter semi-sync timeout, replication counts as asynchronous. */
     public static final long DAY_MILLIS = 86_400_000;
 

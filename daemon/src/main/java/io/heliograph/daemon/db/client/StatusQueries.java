@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,11 @@ final class StatusQueries {
     private static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", "1142");
     /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
     private static final String OLDEST_MARIADB = "10.10";
+
+    /** Versions before 8.0.26, which introduced {@code log_replica_updates} and {@code replica_net_timeout}. */
+    private static final Pattern OLD_MYSQL = Pattern.compile("[1-7]\\.|8\\.0\\.(1?\\d|2[0-5])\\b");
+
+    private static final String SYNTAX_ERROR = "1064";
 
     private static final List<String> FILTERS = Stream.of(
                     "Do_DB", "Ignore_DB", "Do_Table", "Ignore_Table", "Wild_Do_Table", "Wild_Ignore_Table")
@@ -124,7 +130,7 @@ final class StatusQueries {
             }
             return select(connection, statement).handle((all, failure) -> {
                 if (failure != null) {
-                    throw explain(failure, isGroup, isMariaDb);
+                    throw explain(failure, settings, isGroup, isMariaDb);
                 }
                 List<Map<String, String>> sources = all.stream()
                         .filter(row -> !channel(row).equals(DatabaseProbe.TEST_CHANNEL))
@@ -135,14 +141,19 @@ final class StatusQueries {
         });
     }
 
-    /** Names the missing privilege if the server has denied access to its replication status. */
-    private static CompletionException explain(Throwable failure, boolean isGroup, boolean isMariaDb) {
+    /** Names the missing privilege or the old version if the server has rejected the query for its replication status. */
+    private static CompletionException explain(
+            Throwable failure, Map<String, String> settings, boolean isGroup, boolean isMariaDb) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())) {
             String privilege = isGroup
                     ? "select on performance_schema.replication_group_members"
                     : isMariaDb ? "slave monitor" : "replication client";
             cause = new ServerError(error.code(), "the user needs the privilege " + privilege);
+        } else if (cause instanceof ServerError error && error.code().equals(SYNTAX_ERROR)) {
+            cause = unsupportedVersion(settings)
+                    .map(text -> new ServerError(SYNTAX_ERROR, "it " + text))
+                    .orElse(error);
         }
         return new CompletionException(cause);
     }
@@ -240,15 +251,22 @@ final class StatusQueries {
         boolean hasGtids = isMariaDb
                 ? sources.isEmpty() || !"No".equals(row.get("Using_Gtid"))
                 : "ON".equals(settings.get("gtid_mode")) && (sources.isEmpty() || "1".equals(row.get("Auto_Position")));
-        String version = settings.getOrDefault("version", "");
-        if (isMariaDb && ServerStatus.isOlder(version, OLDEST_MARIADB)) {
-            found.add("runs MariaDB " + version + ", which cannot be demoted to a replica; upgrade to " + OLDEST_MARIADB
-                    + " or newer");
-        }
+        unsupportedVersion(settings).ifPresent(found::add);
         if (!hasGtids) {
             found.add("replicates without GTIDs");
         }
         return found;
+    }
+
+    private static Optional<String> unsupportedVersion(Map<String, String> settings) {
+        String version = settings.getOrDefault("version", "");
+        boolean isMariaDb = version.contains("MariaDB");
+        boolean isTooOld = isMariaDb
+                ? ServerStatus.isOlder(version, OLDEST_MARIADB)
+                : OLD_MYSQL.matcher(version).lookingAt();
+        return Optional.of("runs version " + version + ServerStatus.UNSUPPORTED
+                        + (isMariaDb ? OLDEST_MARIADB : "8.0.26") + " or newer")
+                .filter(unused -> isTooOld);
     }
 
     private static List<String> promotionBlockers(Map<String, String> settings, List<Map<String, String>> sources) {

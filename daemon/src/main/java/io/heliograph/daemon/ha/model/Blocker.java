@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.model;
 
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
@@ -90,6 +91,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         REPLICATION_SETTINGS(false),
         MISSING_PLUGIN(false),
         MISSING_PRIVILEGES(false),
+        UNSUPPORTED_VERSION(false),
         OLDER_VERSION(true);
 
         private final boolean isIgnorable;
@@ -101,6 +103,11 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         /** Whether the operator may override it, with {@code switchover --ignore} or {@code failover --force}. */
         public boolean isIgnorable() {
             return isIgnorable;
+        }
+
+        /** This kind, unless the problem that a probe has found is the server's version. */
+        public Kind about(String problem) {
+            return !isIgnorable && problem.contains(ServerStatus.UNSUPPORTED) ? UNSUPPORTED_VERSION : this;
         }
 
         /** The name in kebab case, such as {@code older-version}. */

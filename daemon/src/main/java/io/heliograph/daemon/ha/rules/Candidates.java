@@ -268,7 +268,7 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
     }
 
     private static Candidate fault(HostPort server, Kind kind, String message, Condition condition) {
-        return new Candidate(server, List.of(new Blocker(kind, message)), condition);
+        return new Candidate(server, List.of(new Blocker(kind.about(message), message)), condition);
     }
 
     /** The subset of {@code originated} that no server has, apart from {@code server} and its downstream replicas. */

@@ -195,7 +195,7 @@ public final class Preflight {
     /** Records a blocker, unless the request ignores it. */
     public void block(Kind kind, String message) {
         if (!kind.isIgnorable()) {
-            blockers.add(new Blocker(kind, message));
+            blockers.add(new Blocker(kind.about(message), message));
         } else if (!request.ignores(kind)) {
             String option = request.isFailover() ? "--force" : "--ignore " + kind.text();
             blockers.add(new Blocker(kind, message + "; to proceed anyway, add " + option));

@@ -255,7 +255,11 @@ public final class FakeDatabase implements AutoCloseable {
                     Thread.sleep(1_000_000);
                 }
                 if (special != null && special.startsWith("error")) {
-                    error(out, 1, special.contains("not owner") ? 1095 : 1105, special);
+                    error(
+                            out,
+                            1,
+                            special.contains("not owner") ? 1095 : special.contains("syntax") ? 1064 : 1105,
+                            special);
                     continue;
                 }
                 List<Map<String, String>> rows = answer(query, connection);

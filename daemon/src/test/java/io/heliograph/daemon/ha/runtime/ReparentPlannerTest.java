@@ -32,6 +32,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow. */
 @Execution(ExecutionMode.CONCURRENT)
@@ -132,7 +134,32 @@ class ReparentPlannerTest {
     @Test
     void when_mariadb_is_too_old_then_the_switchover_is_blocked() {
         two.version = "10.6.16-MariaDB";
-        assertThat(switchover(two).problems()).singleElement().asString().contains("10.6");
+        assertThat(switchover(two).problems()).singleElement().asString().contains("10.6", "upgrade it to 10.10");
+        assertThat(kinds(switchover(two))).containsExactly(Kind.UNSUPPORTED_VERSION);
+    }
+
+    /** Before 8.0.22, the probe fails: there is no {@code show replica status}. */
+    @ParameterizedTest
+    @CsvSource({"5.7.44-log, true, true", "8.0.4, true, true", "8.0.25-15, false, true", "8.0.26, false, false"})
+    void when_mysql_is_too_old_then_the_blocker_names_the_version_to_upgrade_to(
+            String version, boolean hasOldSyntax, boolean isBlocked) throws IOException {
+        try (FakeDatabase master = new FakeDatabase(4, false);
+                FakeDatabase replica = new FakeDatabase(5, false)) {
+            replica.follow(master);
+            replica.version = version;
+            replica.fault = sql -> hasOldSyntax && sql.equals("show replica status") ? "error in the syntax" : null;
+            node.state.setMaster("users", master.address().toString());
+            node.monitor("users", Monitoring.Kind.MYSQL, List.of(master.address(), replica.address()));
+            RegisteredCluster users =
+                    node.state.machine().state().clusters().get("users").orElseThrow();
+
+            Plan plan = node.topology.planner().plan(users, Request.switchover(replica.address(), Set.of(), ""));
+
+            assertThat(plan.blockers())
+                    .filteredOn(blocker -> blocker.kind() == Kind.UNSUPPORTED_VERSION)
+                    .hasSize(isBlocked ? 1 : 0)
+                    .allMatch(blocker -> blocker.message().endsWith("upgrade it to 8.0.26 or newer"));
+        }
     }
 
     @Test

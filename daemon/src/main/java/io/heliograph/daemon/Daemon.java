@@ -375,6 +375,7 @@ public final class Daemon implements AutoCloseable {
                 .get(alias)
                 .filter(cluster -> cluster.policy().isEnabled())
                 .isPresent());
+        metrics.watchLags(topology::lags);
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchHistory(() -> node.state().history().all());

@@ -83,7 +83,7 @@ public final class HttpApi {
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);
         new PendingApi(node).addTo(router);
         events.addTo(router);
-        new HealthApi(node, metrics).addTo(router);
+        new HealthApi(node, topology, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members).addTo(router);

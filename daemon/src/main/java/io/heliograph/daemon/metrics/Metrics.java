@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftStatus;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -77,6 +78,10 @@ public final class Metrics implements DeliveryMetrics {
     private final MultiGauge readiness = MultiGauge.builder("heliograph.failover.ready")
             .description("1 if the cluster would fail over now, 0 if that is blocked")
             .register(registry);
+    private final MultiGauge lag = MultiGauge.builder("heliograph.replication.lag.seconds")
+            .description("Replication lag of each monitored replica; NaN if unknown")
+            .register(registry);
+    private volatile Supplier<Map<String, Map<HostPort, Integer>>> lags = Map::of;
     private Supplier<Map<String, ClusterStatus>> topology = Map::of;
     private Predicate<String> isAutomatic = alias -> false;
     private final Map<MultiGauge, ToDoubleFunction<StoreStatus>> storeGauges = new LinkedHashMap<>();
@@ -211,6 +216,15 @@ public final class Metrics implements DeliveryMetrics {
         isAutomatic = hasAutoFailover;
     }
 
+    /**
+     * Adds the replication lag.
+     *
+     * @param seconds by alias and replica; negative if unknown
+     */
+    public void watchLags(Supplier<Map<String, Map<HostPort, Integer>>> seconds) {
+        lags = seconds;
+    }
+
     /** Adds the metrics of all stores. Stores may be added and removed later. */
     public synchronized void watchStores(Supplier<List<StoreStatus>> statuses) {
         stores = statuses;
@@ -297,6 +311,14 @@ public final class Metrics implements DeliveryMetrics {
         readiness.register(ready, true);
     }
 
+    private void updateLags() {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        lags.get()
+                .forEach((alias, replicas) -> replicas.forEach((server, seconds) -> rows.add(MultiGauge.Row.of(
+                        Tags.of("cluster", alias, "server", server.toString()), seconds < 0 ? Double.NaN : seconds))));
+        lag.register(rows, true);
+    }
+
     private synchronized void updateStores() {
         List<StoreStatus> now = stores.get();
         // Start each counter at 0: Prometheus does not see the increase of a counter that first appears with 1
@@ -361,6 +383,7 @@ public final class Metrics implements DeliveryMetrics {
     public String scrape() {
         updateStores();
         updateTopology();
+        updateLags();
         updateMasterChanges();
         return registry.scrape();
     }

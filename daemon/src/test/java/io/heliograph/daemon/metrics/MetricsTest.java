@@ -67,10 +67,19 @@ class MetricsTest {
                         "heliograph_topology_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
     }
 
+    @Test
+    void when_the_lag_of_a_replica_is_unknown_then_it_is_not_reported_as_a_number() {
+        assertThat(scrape().lines())
+                .contains(
+                        "heliograph_replication_lag_seconds{cluster=\"orders\",server=\"db2:1\"} 7.0",
+                        "heliograph_replication_lag_seconds{cluster=\"orders\",server=\"db3:1\"} NaN");
+    }
+
     private static String scrape() {
         Metrics metrics = new Metrics();
         Readiness blocked = new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.PAUSED, "")));
         Readiness ready = new Readiness.Ready(HostPort.parse("db2:1"), "", 0, List.of());
+        metrics.watchLags(() -> Map.of("orders", Map.of(HostPort.parse("db2:1"), 7, HostPort.parse("db3:1"), -1)));
         metrics.watchTopology(
                 () -> Map.of(
                         "orders",

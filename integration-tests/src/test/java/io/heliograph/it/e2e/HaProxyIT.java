@@ -11,6 +11,8 @@ import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.GreetingServer;
 import io.heliograph.it.servers.HaProxy;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PgBouncer;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.testing.FreePorts;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -30,6 +33,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -318,10 +324,30 @@ class HaProxyIT {
             configuration =
                     configuration.substring(0, at) + blocks.get(2) + configuration.substring(at) + "\n" + blocks.get(1);
         }
-        Map<String, String> addresses = new LinkedHashMap<>();
-        addresses.put("127.0.0.1:3306", "127.0.0.1:" + port);
-        addresses.put("10.0.0.1:3306", db1.address());
-        addresses.put("10.0.0.2:3306", db2.address());
+        return pollNodes(
+                group,
+                credentials,
+                configuration,
+                port,
+                Map.of(
+                        "127.0.0.1:3306",
+                        "127.0.0.1:" + port,
+                        "10.0.0.1:3306",
+                        db1.address(),
+                        "10.0.0.2:3306",
+                        db2.address()));
+    }
+
+    /**
+     * @param replacements for the addresses in the configuration, besides those of the nodes
+     */
+    private static Proxy pollNodes(
+            HeliographGroup group,
+            TestCredentials credentials,
+            String documented,
+            int port,
+            Map<String, String> replacements) {
+        Map<String, String> addresses = new LinkedHashMap<>(replacements);
         for (int i = 1; i <= 3; i++) {
             addresses.put(
                     "10.0." + i + ".5:3000", group.node("dc" + i).httpUri().getAuthority());
@@ -329,21 +355,79 @@ class HaProxyIT {
         String agent = Integer.toString(FreePorts.next());
         addresses.put("3008", agent);
         addresses.put("/etc/haproxy/heliograph-ca.pem", credentials.ca().toString());
-        for (Map.Entry<String, String> each : addresses.entrySet()) {
-            assertThat(configuration).contains(each.getKey());
-            configuration = configuration.replace(each.getKey(), each.getValue());
-        }
+        assertThat(documented).contains(addresses.keySet());
+        // in one pass, because a free port can contain the digits of a documented one
+        String configuration = Pattern.compile(
+                        addresses.keySet().stream().map(Pattern::quote).collect(Collectors.joining("|")))
+                .matcher(documented)
+                .replaceAll(match -> Matcher.quoteReplacement(addresses.get(match.group())));
         String token = credentials.create("proxy-" + agent, "read").strip();
         return new Proxy(HaProxy.start(configuration, Map.of("HELIOGRAPH_TOKEN", token)), port);
     }
 
+    /** The configuration for reads, as the cluster {@code shop}: reads avoid the master, unless the replica is unusable. */
+    private static void checkReads(HeliographGroup group, TestCredentials credentials) throws SQLException {
+        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy.md", "haproxy");
+        int port = FreePorts.next();
+        try (MariaDbReplicas databases = MariaDbReplicas.start(2)) {
+            MariaDbServer master = databases.server(1);
+            String replica = databases.server(2).address();
+            group.awaitLeader()
+                    .put("/v1/clusters/shop", Map.of("master", master.address(), "servers", List.of(replica)))
+                    .orThrow();
+            Map<String, String> addresses = Map.of(
+                    "orders",
+                    "shop",
+                    "127.0.0.1:3306",
+                    "127.0.0.1:" + FreePorts.next(),
+                    "127.0.0.1:3307",
+                    "127.0.0.1:" + port,
+                    "3009",
+                    Integer.toString(FreePorts.next()),
+                    "10.0.0.1:3306",
+                    master.address(),
+                    "10.0.0.2:3306",
+                    replica);
+            try (Proxy proxy = pollNodes(group, credentials, blocks.get(0) + "\n" + blocks.get(3), port, addresses)) {
+                awaitReads(proxy, master, replica);
+
+                databases.run(2, "stop slave", "change master to master_delay = 3600", "start slave");
+                databases.run(1, "set timestamp = unix_timestamp() - 60", "create table late (id int)");
+                awaitReads(proxy, master, master.address());
+                assertThat(group.node("dc2").get("/metrics").body().asText())
+                        .containsPattern("replication_lag_seconds\\S+ [6-9]\\d\\.0");
+
+                databases.run(2, "stop slave", "change master to master_delay = 0", "start slave");
+                awaitReads(proxy, master, replica);
+            }
+            group.awaitLeader().delete("/v1/clusters/shop?deleteKeys=true").orThrow();
+        }
+    }
+
+    /** Waits until several connections in a row reach this server. */
+    private static void awaitReads(Proxy proxy, MariaDbServer master, String server) {
+        String url = master.jdbcUrl().replace(master.address(), "127.0.0.1:" + proxy.port());
+        await("reads on " + server)
+                .during(Duration.ofMillis(500))
+                .atMost(SOON)
+                .ignoreExceptions()
+                .until(() -> {
+                    try (Connection client = DriverManager.getConnection(url, master.user(), master.password());
+                            Statement statement = client.createStatement();
+                            ResultSet port = statement.executeQuery("select @@port")) {
+                        return port.next() && server.endsWith(":" + port.getInt(1));
+                    }
+                });
+    }
+
     @Order(WITH_OWN_GROUP)
     @Test
-    void when_there_is_no_consul_then_the_proxy_follows_the_nodes_that_respond() {
+    void when_there_is_no_consul_then_writes_and_reads_follow_the_nodes_that_respond() throws SQLException {
         centres.close();
         try (TestCredentials credentials = new TestCredentials();
                 HeliographGroup group = HeliographGroup.builder()
                         .withAuthentication(credentials)
+                        .topology(Map.of("interval", "1s", "mysql", MariaDbReplicas.login(MariaDbReplicas.MONITOR)))
                         .start();
                 Proxy proxy = pollNodes(group, credentials, false)) {
             group.awaitLeader()
@@ -366,6 +450,7 @@ class HaProxyIT {
             }
             report("old connection cut, without Consul", cut);
             report("new master reached, without Consul", reached);
+            checkReads(group, credentials);
 
             // the node that HAProxy polls first
             group.node("dc1").kill9();

@@ -383,6 +383,8 @@ public final class Controller {
         } else if (query instanceof Query.Probes last) {
             catchUp(last.alias());
             return probes.report(last.alias());
+        } else if (query instanceof Query.Lags) {
+            return probes.lags();
         } else if (query instanceof Query.Canonical name) {
             catchUp(name.alias());
             return probes.canonical(name.alias(), name.address());

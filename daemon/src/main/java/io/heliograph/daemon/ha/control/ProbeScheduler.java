@@ -429,6 +429,24 @@ final class ProbeScheduler implements ClusterController.Probes {
         return report;
     }
 
+    /** See {@link Query.Lags}. */
+    Map<String, Map<HostPort, Integer>> lags() {
+        Map<String, Map<HostPort, Integer>> all = new HashMap<>();
+        clusters.forEach((alias, cluster) -> {
+            Map<HostPort, Integer> lags = new HashMap<>();
+            for (Target target : cluster.servers) {
+                Result last = target.last;
+                ServerStatus status = last != null && context.isWithin(ClusterView.FRESH, last.at())
+                        ? last.outcome().value()
+                        : null;
+                lags.put(target.address, status == null ? -1 : status.lagSeconds());
+            }
+            lags.remove(cluster.registered.master().address());
+            all.put(alias, lags);
+        });
+        return all;
+    }
+
     /** The names of a cluster's servers, preferring the given statuses to those of the last probes. Valid during this step. */
     @Override
     public ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {

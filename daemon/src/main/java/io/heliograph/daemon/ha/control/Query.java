@@ -33,6 +33,9 @@ public sealed interface Query<R> {
     /** This node's last probe result for each server of a cluster; empty if it does not probe the cluster. */
     record Probes(String alias) implements Query<Map<HostPort, ProbeResult>> {}
 
+    /** The replication lag of each replica in seconds, by alias; -1 if it is unknown, or its probe is not fresh. */
+    record Lags() implements Query<Map<String, Map<HostPort, Integer>>> {}
+
     /** The monitored server that an address refers to; the address itself if there is none. */
     record Canonical(String alias, HostPort address) implements Query<HostPort> {}
 

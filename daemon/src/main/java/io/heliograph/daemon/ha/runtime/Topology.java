@@ -31,6 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -134,6 +135,15 @@ public final class Topology implements AutoCloseable {
     /** See {@link Query.Probes}. */
     public Map<HostPort, ProbeResult> report(String alias) {
         return loop.ask(new Query.Probes(alias));
+    }
+
+    /** See {@link Query.Lags}. Empty if the controller does not reply, because the other metrics matter most then. */
+    public Map<String, Map<HostPort, Integer>> lags() {
+        try {
+            return loop.ask(new Query.Lags());
+        } catch (CompletionException e) {
+            return Map.of();
+        }
     }
 
     /** See {@link Query.Canonical}. */

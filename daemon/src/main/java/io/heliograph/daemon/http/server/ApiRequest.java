@@ -72,7 +72,7 @@ public final class ApiRequest {
     /**
      * @throws HttpProblem 400 when the query has a parameter that is not in {@code known}, for example a mistyped one
      */
-    void checkQueryNames(Set<String> known) {
+    public void checkQueryNames(Set<String> known) {
         for (String name : query.getNames()) {
             if (!known.contains(name)) {
                 throw HttpProblem.badRequest("unknown parameter '" + name + "'; known are " + new TreeSet<>(known));

@@ -1,8 +1,12 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.rules.ReadTraffic;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -11,15 +15,18 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftStatus;
 import java.time.Duration;
+import java.util.Set;
 
 /**
- * Health checks and metrics of this node, and the check for proxies whether a server is the master. A store that is down does
+ * Health checks and metrics of this node, and the checks for proxies whether a server is the master or a usable replica. A store that is down does
  * not make the node unhealthy.
  */
-public record HealthApi(LocalNode node, Metrics metrics) {
+public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
 
     /** A node counts as isolated after this many election timeouts without a quorum. */
     private static final int ELECTIONS = 10;
+
+    private static final String OUTDATED = "unknown: this node has no quorum, or has not caught up yet\n";
 
     public void addTo(Router router) {
         router.add("GET", "/health/live", RouteAccess.OPEN, request -> ApiResponse.text(200, "live\n"))
@@ -35,6 +42,7 @@ public record HealthApi(LocalNode node, Metrics metrics) {
                     return check(status.isLeader() && status.hasQuorum(), "leader", "not the leader");
                 })
                 .add("GET", "/health/master/{alias}/{master}", this::master)
+                .add("GET", "/health/replica/{alias}/{server}", this::replica)
                 .add(
                         "GET",
                         "/metrics",
@@ -45,7 +53,7 @@ public record HealthApi(LocalNode node, Metrics metrics) {
     private ApiResponse master(ApiRequest request) {
         HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("master")));
         if (!isCurrent()) {
-            return ApiResponse.text(503, "unknown: this node has no quorum, or has not caught up yet\n");
+            return ApiResponse.text(503, OUTDATED);
         }
         String alias = request.path("alias");
         RegisteredCluster cluster = node.cluster(alias);
@@ -56,6 +64,27 @@ public record HealthApi(LocalNode node, Metrics metrics) {
         return master.equals(asked)
                 ? ApiResponse.text(200, "master\n")
                 : ApiResponse.text(409, "not the master: that is " + master + "\n");
+    }
+
+    /** 200 for a replica that may get reads, otherwise 503 with the reason; as {@code /replica?lag=} of Patroni. */
+    private ApiResponse replica(ApiRequest request) {
+        HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("server")));
+        request.checkQueryNames(Set.of("max-lag"));
+        long maxLagMillis = request.query("max-lag")
+                .map(text -> Durations.parse(text)
+                        .orElseThrow(() -> HttpProblem.badRequest("max-lag: '" + text + "' " + Durations.HINT))
+                        .toMillis())
+                .orElse(Long.MAX_VALUE);
+        if (!isCurrent()) {
+            return ApiResponse.text(503, OUTDATED);
+        }
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        if (cluster.monitoring().filter(each -> each.servers().contains(asked)).isEmpty()) {
+            throw new HttpProblem(ProblemKind.NOT_FOUND, asked + " is not a monitored server of " + cluster.alias());
+        }
+        String problem = ReadTraffic.problem(
+                cluster, asked, topology.report(cluster.alias()), maxLagMillis, System.currentTimeMillis());
+        return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }
 
     /** Whether this node's state is recent enough to name the masters. An election must not make proxies close connections. */

@@ -642,6 +642,17 @@ paths:
         "409": { description: Another one is., content: { text/plain: { schema: { type: string } } } }
         "503": { description: "This node does not know: it has just started, or has had no quorum for ten election timeouts.", content: { text/plain: { schema: { type: string } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /health/replica/{alias}/{server}:
+    parameters: [{ $ref: "#/components/parameters/alias" }, { name: server, in: path, required: true, description: "host:port", schema: { type: string } }]
+    get:
+      operationId: checkReplica
+      summary: Whether a load balancer may send reads to a server
+      x-role: read
+      parameters: [{ name: max-lag, in: query, description: "The highest replication lag, such as 5s; by default, any.", schema: { type: string } }]
+      responses:
+        "200": { description: It replicates from the published master within the lag., content: { text/plain: { schema: { type: string } } } }
+        "503": { description: "It must get no reads, or this node does not know; the body has the reason.", content: { text/plain: { schema: { type: string } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /metrics:
     get:
       operationId: getMetrics
@@ -893,7 +904,7 @@ components:
             master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
-            replication-settings, missing-plugin, missing-privileges, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
+            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
             split-brain, unfenced, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }

@@ -1,11 +1,17 @@
 package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.RaftRole;
+import io.heliograph.testing.Patience;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -125,5 +131,47 @@ class HealthApiTest {
                 .contains("heliograph_store_up{store=\"internal\"} 1.0")
                 .contains("heliograph_store_pending{store=\"internal\"} 0.0")
                 .contains("jvm_memory_used_bytes");
+    }
+
+    @Test
+    void when_a_load_balancer_checks_a_replica_then_any_current_node_responds_from_its_probes() throws Exception {
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true);
+                TestNode fresh = TestNode.monitoring()) {
+            two.follow(one);
+            two.moreStatus = Map.of("Seconds_Behind_Master", "7");
+            fresh.delivery.open();
+            fresh.state.setMaster("orders", one.address().toString());
+            fresh.monitor("orders", Monitoring.Kind.MYSQL, List.of(one.address(), two.address()));
+            fresh.log.becomeFollower("dc1");
+            String replica = "/health/replica/orders/" + two.address();
+
+            await().atMost(Patience.seconds(20))
+                    .until(() -> fresh.client.get(replica).status() == 200);
+
+            assertThat(fresh.topology.lags()).isEqualTo(Map.of("orders", Map.of(two.address(), 7)));
+            assertThat(fresh.client.get(replica + "?max-lag=5s").body()).endsWith(" is 7 s behind\n");
+            assertThat(fresh.client.call("HEAD", replica + "?max-lag=5s", "").status())
+                    .isEqualTo(503);
+            Map.of(
+                            replica + "?max-lag=7s",
+                            200,
+                            replica + "?max-lag=7",
+                            400,
+                            replica + "?lag=5s",
+                            400,
+                            "/health/replica/orders/db2",
+                            400,
+                            "/health/replica/orders/db2:3306",
+                            404,
+                            replica.replace("orders", "users"),
+                            404,
+                            "/health/replica/orders/" + one.address(),
+                            503)
+                    .forEach((path, status) ->
+                            assertThat(fresh.client.get(path).status()).as(path).isEqualTo(status));
+            fresh.log.loseLeader(Duration.ofMinutes(1));
+            assertThat(fresh.client.get(replica).status()).as("isolated").isEqualTo(503);
+        }
     }
 }

@@ -1,0 +1,75 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Decides whether a load balancer may send reads to a server. */
+public final class ReadTraffic {
+
+    private ReadTraffic() {}
+
+    /**
+     * Returns why a server must not get reads; empty if it may. Its intermediate masters must replicate within the limit, too, because it
+     * reports no lag for the transactions that they have not applied.
+     *
+     * @param probes the last probe of each server by one node
+     * @param millis the wall clock, for maintenance
+     */
+    public static String problem(
+            RegisteredCluster cluster,
+            HostPort server,
+            Map<HostPort, ProbeResult> probes,
+            long maxLagMillis,
+            long millis) {
+        HostPort master = cluster.master().address();
+        if (server.equals(master)) {
+            return server + " is the master";
+        }
+        if (cluster.isInMaintenance(server, millis)) {
+            return server + " is in maintenance "
+                    + Blocker.until(cluster.restrictions().pausedUntil(server));
+        }
+        Map<HostPort, ProbeResult> view = Candidates.withErrantTransactions(cluster, probes);
+        Set<HostPort> path = new HashSet<>();
+        HostPort current = server;
+        while (path.add(current)) {
+            ProbeResult probe = view.getOrDefault(current, ProbeResult.NOT_PROBED);
+            String problem = problem(probe, view, maxLagMillis);
+            if (!problem.isEmpty()) {
+                return (current.equals(server) ? "" : "its source ") + current + " " + problem;
+            }
+            current = Objects.requireNonNull(probe.source());
+            if (current.equals(master)) {
+                return "";
+            }
+        }
+        return server + " does not replicate from the master, " + master;
+    }
+
+    private static String problem(ProbeResult probe, Map<HostPort, ProbeResult> view, long maxLagMillis) {
+        if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
+            return "has not been probed recently";
+        }
+        if (!probe.isReachable()) {
+            return "fails its probe: " + probe.note();
+        }
+        if (probe.source() == null || !probe.receiving() || !probe.server().isReplicating()) {
+            return "does not replicate";
+        }
+        if (!probe.errant().isEmpty() || !Replicas.skipped(probe, view).isEmpty()) {
+            return "has errant or skipped transactions";
+        }
+        int lag = probe.server().lagSeconds();
+        if (lag < 0) {
+            return "has an unknown replication lag";
+        }
+        return lag * 1000L > maxLagMillis ? "is " + lag + " s behind" : "";
+    }
+}

@@ -149,7 +149,7 @@ class MySqlReleasesIT {
         }
     }
 
-    private static void upgrade(HeliographGroup group, MySqlServer replica) {
+    private static void upgrade(HeliographGroup group, MySqlServer replica) throws SQLException {
         HeliographNode node = group.awaitLeader();
         heliograph(group, "maintenance " + replica.address() + " --for 1h");
         await("the end of its ACKs").atMost(SOON).until(() -> isReadyWithout(node, "do not stop it"));
@@ -165,6 +165,7 @@ class MySqlReleasesIT {
                 .atMost(Patience.seconds(120))
                 .ignoreExceptions()
                 .until(() -> replica.query("select @@version").startsWith("8.4"));
+        replica.run("set global super_read_only = 1");
         heliograph(group, "resume --server " + replica.address());
         await("its backlog")
                 .atMost(SOON)

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Operation<T> {
 
-    /** Disables scheduled events and makes the master read-only. Fails, naming the culprit, if a statement delays that for a second. */
+    /**
+     * Disables scheduled events and makes the master read-only. Fails, naming the culprit, if a statement delays that for a second. Includes
+     * the first {@link FindCommittingClient}.
+     */
     record Demote() implements Operation<Boolean> {}
 
     /** Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a semi-sync ACK. */

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-class MariaDbOperationsIT extends OperationContract {
+class MariaDbOperationsIT extends RealOperationContract {
 
     @Override
     ServerPair start() throws SQLException {

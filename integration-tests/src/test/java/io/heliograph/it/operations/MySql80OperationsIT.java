@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-class MySql80OperationsIT extends OperationContract {
+class MySql80OperationsIT extends RealOperationContract {
 
     @Override
     ServerPair start() throws SQLException {

@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-class MySql84OperationsIT extends OperationContract {
+class MySql84OperationsIT extends RealOperationContract {
 
     @Override
     ServerPair start() throws SQLException {

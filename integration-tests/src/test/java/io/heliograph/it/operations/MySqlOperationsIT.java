@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-class MySqlOperationsIT extends OperationContract {
+class MySqlOperationsIT extends RealOperationContract {
 
     @Override
     ServerPair start() throws SQLException {

@@ -20,10 +20,10 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class OperationContract {
 
-    private static final Operation<Boolean> PROMOTE = new Operation.Promote(0, 0);
+    static final Operation<Boolean> PROMOTE = new Operation.Promote(0, 0);
     private static final Operation<Boolean> PROMOTE_WITH_SEMI_SYNC = new Operation.Promote(1, SimServers.DAY_MILLIS);
 
-    private ServerPair servers;
+    ServerPair servers;
 
     abstract ServerPair start() throws Exception;
 
@@ -46,13 +46,13 @@ abstract class OperationContract {
         }
     }
 
-    private <T> Outcome<T> run(int server, Operation<T> operation) {
+    <T> Outcome<T> run(int server, Operation<T> operation) {
         servers.read(server);
         return servers.execute(server, operation);
     }
 
     /** Runs an operation twice, as a new leader may: each one is idempotent. */
-    private void succeed(int server, Operation<Boolean> operation) {
+    void succeed(int server, Operation<Boolean> operation) {
         assertThat(run(server, operation)).isEqualTo(Outcome.ok(true));
         assertThat(run(server, operation)).as("the repetition").isEqualTo(Outcome.ok(true));
     }
@@ -61,7 +61,7 @@ abstract class OperationContract {
         servers.eventually(() -> assertThat(commit).isCompletedWithValue(isAcknowledged));
     }
 
-    private void commit(int server) {
+    void commit(int server) {
         awaitResult(servers.write(server), true);
     }
 
@@ -76,12 +76,12 @@ abstract class OperationContract {
         return servers.read(server).executed();
     }
 
-    private void awaitReplicated(int source, int replica) {
+    void awaitReplicated(int source, int replica) {
         GtidSet written = executed(source);
         servers.eventually(() -> assertThat(written.subtract(executed(replica))).isEqualTo(GtidSet.NONE));
     }
 
-    private ServerStatus.Source source(int replica) {
+    ServerStatus.Source source(int replica) {
         return servers.read(replica).sources().get(0);
     }
 
@@ -311,6 +311,20 @@ abstract class OperationContract {
         succeed(1, new Operation.SetSemiSync(true));
 
         assertThat(beginWaitingCommit(1)).isNotDone();
+    }
+
+    /** MySQL refuses to stop the applier meanwhile. */
+    @Test
+    void when_a_backup_runs_on_a_replica_then_it_is_still_repointed_and_promoted() {
+        servers.beginBackup(2);
+
+        succeed(2, repoint(1, GtidSet.NONE, true, true));
+        commit(1);
+        awaitReplicated(1, 2);
+        succeed(2, PROMOTE);
+
+        assertThat(servers.read(2).sources()).isEmpty();
+        commit(2);
     }
 
     // ---- WriteMarker

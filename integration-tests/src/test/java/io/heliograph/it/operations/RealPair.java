@@ -54,6 +54,8 @@ final class RealPair implements ServerPair {
     private final AdminConnections otherLeader;
     private final List<CompletableFuture<Boolean>> clients = new ArrayList<>();
 
+    private final List<Connection> held = new ArrayList<>();
+
     private RealPair(@Nullable Release release, List<Server> servers, Runnable stop) {
         this.release = release;
         this.isMariaDb = release == null;
@@ -117,12 +119,12 @@ final class RealPair implements ServerPair {
         return "set global " + Objects.requireNonNullElse(release, Release.V8_0).semiSync(isMaster) + "enabled = 0";
     }
 
-    private String either(String mariaDb, String mySql) {
+    String either(String mariaDb, String mySql) {
         return isMariaDb ? mariaDb : mySql;
     }
 
     /** Runs statements with all privileges, and returns the first column of their results. */
-    private List<String> run(int number, String... statements) {
+    List<String> run(int number, String... statements) {
         try {
             return run(number, server(number).user(), server(number).password(), List.of(statements));
         } catch (SQLException e) {
@@ -170,6 +172,14 @@ final class RealPair implements ServerPair {
     public void reset() {
         leader.release(ALIAS);
         otherLeader.release(ALIAS);
+        for (Connection each : held) {
+            try {
+                each.close();
+            } catch (SQLException e) {
+                // it has been killed
+            }
+        }
+        held.clear();
         String replica = either("slave", "replica");
         for (int server = 1; server <= 2; server++) {
             run(server, disableSemiSync(true));
@@ -179,9 +189,11 @@ final class RealPair implements ServerPair {
         }
         eventually(() -> assertThat(clients).allMatch(CompletableFuture::isDone));
         for (int server = 1; server <= 2; server++) {
+            int number = server;
+            // the server releases a backup lock a moment after its connection is closed
+            await().ignoreExceptions().pollDelay(Duration.ZERO).untilAsserted(() -> run(number, "stop " + replica));
             run(
                     server,
-                    "stop " + replica,
                     "reset " + replica + " all",
                     disableSemiSync(false),
                     "set global read_only = 0",
@@ -291,6 +303,45 @@ final class RealPair implements ServerPair {
             run(server, "set global binlog_commit_wait_count = 2, global binlog_commit_wait_usec = 60000000");
         }
         clients.add(client(server, server(server).user(), server(server).password(), INSERT));
+    }
+
+    @Override
+    public void beginBackup(int server) {
+        hold(server, List.of(either("backup stage start", "lock instance for backup")));
+    }
+
+    /** Runs statements with all privileges, on a connection that stays open until {@link #reset}. */
+    Connection hold(int number, List<String> statements) {
+        Server server = server(number);
+        try {
+            Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+            held.add(connection);
+            try (Statement statement = connection.createStatement()) {
+                for (String each : statements) {
+                    statement.execute(each);
+                }
+            }
+            return connection;
+        } catch (SQLException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Changes the privileges of a user on one server, even a read-only one. */
+    void administer(int server, String statement) {
+        String readOnly = either("read_only", "super_read_only");
+        String was = run(server, "select @@global." + readOnly + " + 0").get(0);
+        run(
+                server,
+                "set sql_log_bin = 0",
+                "set global " + readOnly + " = 0",
+                statement,
+                "set global " + readOnly + " = " + was);
+    }
+
+    /** Makes the leader log in again. */
+    void disconnectLeader() {
+        leader.release(ALIAS);
     }
 
     @Override

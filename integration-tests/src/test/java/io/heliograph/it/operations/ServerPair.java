@@ -50,6 +50,9 @@ interface ServerPair extends AutoCloseable {
     /** Starts a slow commit of a user who can write to a read-only MariaDB server. */
     void beginPrivilegedCommit(int server);
 
+    /** Takes the lock that a physical backup holds while it copies files, until {@link #reset}. */
+    void beginBackup(int server);
+
     void stopApplier(int server);
 
     /** Creates a scheduled event on server 1, and returns its name as {@code schema.name}. */

@@ -134,6 +134,11 @@ final class SimulatedPair implements ServerPair {
     }
 
     @Override
+    public void beginBackup(int server) {
+        // blocks only DDL, which the model lacks
+    }
+
+    @Override
     public void stopApplier(int server) {
         server(server).stopApplier();
     }

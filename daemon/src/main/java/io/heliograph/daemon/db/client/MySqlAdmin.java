@@ -20,6 +20,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -46,6 +48,11 @@ public final class MySqlAdmin implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     /** For statements that can wait for locks or for replication threads. */
     private static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
+    /**
+     * The server's defaults must not apply: without autocommit, a query begins a transaction in which {@code read_only} cannot be set;
+     * {@code sql_mode} changes the syntax; and a statement would wait for a lock for up to a year after this node has stopped waiting.
+     */
+    private static final String SESSION_SETTINGS = "set session autocommit = 1, sql_mode = '', lock_wait_timeout = 10";
     /** After this time, a pending {@code set global read_only} has taken its lock, so that new writes queue behind it. */
     private static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
     /** How long the test channel may take to connect. */
@@ -62,6 +69,8 @@ public final class MySqlAdmin implements AutoCloseable {
 
     /** Maximum number of client connections per query of the process list. */
     private static final int MAX_CLIENTS = 1_000;
+    /** Number of {@code kill} statements per round trip. */
+    private static final int KILL_BATCH = 100;
     /** Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole group. */
     private static final String WAITS_FOR_ACK = "state like 'Waiting for semi-sync%'";
 
@@ -96,7 +105,10 @@ public final class MySqlAdmin implements AutoCloseable {
     private static final String MYSQL_NEW_SYNTAX = "8.2";
 
     private static final String LOCK_WAIT_TIMEOUT_ERROR = "1205";
+    private static final String UNKNOWN_THREAD_ERROR = "1094";
     private static final String KILL_DENIED_ERROR = "1095";
+    private static final String ACCESS_DENIED_ERROR = "1227";
+    private static final String BACKUP_LOCK_ERROR = "3857";
 
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
 
@@ -196,7 +208,9 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private ServerSession connect() throws ServerError, IOException {
         try {
-            return probe.openSession(address).get();
+            ServerSession open = probe.openSession(address).get();
+            open.post(SESSION_SETTINGS);
+            return open;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ServerError error) {
                 throw error;
@@ -216,7 +230,7 @@ public final class MySqlAdmin implements AutoCloseable {
                     .get(0)
                     .get("owner");
             if (owner != null) {
-                kill(open, owner);
+                kill(open, List.of(owner));
                 LOG.info("{}: killed the previous leader's connection to take its lock", address);
             }
             if (!tryLock(open, 2)) {
@@ -232,19 +246,33 @@ public final class MySqlAdmin implements AutoCloseable {
                         .get("done"));
     }
 
-    /** @throws ServerError if this node's user may not kill that connection */
-    private static void kill(ServerSession via, String id) throws ServerError, IOException {
-        try {
-            via.run("kill " + id, TIMEOUT);
-        } catch (ServerError e) {
-            if (e.code().equals(KILL_DENIED_ERROR)) {
-                throw new ServerError(
-                        e.code(),
-                        "cannot kill connection " + id
-                                + ": grant connection_admin and, on MySQL, system_user to the admin user");
+    /**
+     * Kills connections in the given order, in one round trip.
+     *
+     * @throws ServerError if one cannot be killed, after the others have been
+     */
+    private static void kill(ServerSession via, List<String> ids) throws ServerError, IOException {
+        ServerError failure = null;
+        for (var response : ids.stream().map(id -> via.send("kill " + id)).toList()) {
+            try {
+                via.await(response, TIMEOUT);
+            } catch (ServerError e) {
+                failure = e.code().equals(UNKNOWN_THREAD_ERROR) ? failure : e;
             }
-            // already disconnected
         }
+        if (failure != null && failure.code().equals(KILL_DENIED_ERROR)) {
+            throw new ServerError(
+                    failure.code(),
+                    "cannot kill a connection: the admin user needs connection_admin and, on MySQL, system_user");
+        } else if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private static List<String> ids(List<Map<String, String>> processes) {
+        return processes.stream()
+                .map(row -> row.getOrDefault("id", row.getOrDefault("ID", "0")))
+                .toList();
     }
 
     private void disconnect() {
@@ -451,8 +479,16 @@ public final class MySqlAdmin implements AutoCloseable {
                 : verb + " replica " + rest + " for channel '" + DatabaseProbe.TEST_CHANNEL + "'";
     }
 
+    /** A backup lock lets MySQL stop only the receiver. The applier runs only if the server has restarted during a test. */
+    private List<String> testChannelRemoval() {
+        return List.of(
+                testChannelStatement("stop", "io_thread"),
+                testChannelStatement("stop", ""),
+                testChannelStatement("reset", "all"));
+    }
+
     private void dropTestChannel() throws ServerError, IOException {
-        for (String statement : List.of(testChannelStatement("stop", ""), testChannelStatement("reset", "all"))) {
+        for (String statement : testChannelRemoval()) {
             try {
                 run(statement);
             } catch (ServerError e) {
@@ -483,7 +519,8 @@ public final class MySqlAdmin implements AutoCloseable {
     // ---- operations
 
     /**
-     * Runs an operation on the connection of the last {@link #status}. Never reconnects.
+     * Runs an operation on the connection of the last {@link #status}, and relies on that status. Never reconnects. If a statement is
+     * denied, the error ends with the {@code grant} that is missing.
      *
      * @param isWanted checked before each statement
      * @param lastStatus the last status of another server, for {@link Operation.Repoint}; must not block
@@ -499,7 +536,16 @@ public final class MySqlAdmin implements AutoCloseable {
         guard = isWanted;
         checkGuard();
         session();
-        return (T) dispatch(next, lastStatus);
+        try {
+            return (T) dispatch(next, lastStatus);
+        } catch (ServerError e) {
+            boolean isDenied = e.code().equals(ACCESS_DENIED_ERROR);
+            String grant = isDenied || e.code().equals(KILL_DENIED_ERROR) ? missingPrivileges(false) : "";
+            if (isDenied && grant.isEmpty()) {
+                disconnect(); // a connection keeps the global privileges that it had at its login
+            }
+            throw grant.isEmpty() ? e : new ServerError(e.code(), e.getMessage() + "; run " + grant);
+        }
     }
 
     private Object dispatch(Operation<?> next, Function<HostPort, ServerStatus> lastStatus)
@@ -523,7 +569,7 @@ public final class MySqlAdmin implements AutoCloseable {
         } else if (next instanceof Operation.WriteMarker) {
             return writeNoOp();
         } else if (next instanceof Operation.FindCommittingClient) {
-            return committingClient();
+            return committingClient(findCommits());
         } else {
             return enableEvents(((Operation.EnableEvents) next).disabled());
         }
@@ -569,7 +615,14 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     private void set(String variable, String value) throws ServerError, IOException {
-        change("set global " + variable + " = " + value);
+        set(List.of(variable + " = " + value));
+    }
+
+    /** One statement, which assigns in the given order. */
+    private void set(List<String> assignments) throws ServerError, IOException {
+        if (!assignments.isEmpty()) {
+            change("set global " + String.join(", global ", assignments));
+        }
     }
 
     private String readOnly() {
@@ -628,7 +681,7 @@ public final class MySqlAdmin implements AutoCloseable {
                             + (!isMaster ? off : isOn ? "enable" : "disable"));
                 } finally {
                     run("set names utf8mb4");
-                    run("set session sql_mode = default, time_zone = default");
+                    run("set session sql_mode = '', time_zone = default");
                 }
             }
         } catch (ServerError e) {
@@ -644,21 +697,19 @@ public final class MySqlAdmin implements AutoCloseable {
     /** Makes the master read-only. Fails if a running statement delays that for a second, because other writes queue meanwhile. */
     private void demote() throws ServerError, IOException {
         setEvents(false, Set.of());
-        run("set session lock_wait_timeout = 1");
+        checkGuard();
+        ServerSession locked = session();
+        long begin = System.nanoTime();
+        locked.post("set session lock_wait_timeout = 1");
+        CompletableFuture<?> settingReadOnly = locked.send(readOnly());
+        locked.post(SESSION_SETTINGS);
+        var commits = findCommits();
         try {
-            change(readOnly(), TIMEOUT);
+            finish(locked, readOnly(), settingReadOnly, begin, TIMEOUT);
         } catch (ServerError e) {
             throw e.code().equals(LOCK_WAIT_TIMEOUT_ERROR) ? new ServerError(e.code(), demotionBlocker()) : e;
-        } finally {
-            resetLockWaitTimeout();
         }
-    }
-
-    private void resetLockWaitTimeout() throws ServerError, IOException {
-        ServerSession open = session;
-        if (open != null && open.isOpen()) {
-            open.run("set session lock_wait_timeout = default", TIMEOUT);
-        }
+        committingClient(commits);
     }
 
     /** Describes what blocks {@link #demote}: the longest-running statement, or a table that an idle connection has locked. */
@@ -682,16 +733,21 @@ public final class MySqlAdmin implements AutoCloseable {
         }
     }
 
+    private CompletableFuture<List<Map<String, String>>> findCommits() throws ServerError, IOException {
+        return !last.isMariaDb()
+                ? CompletableFuture.completedFuture(List.of())
+                : session()
+                        .send("select concat(user, '@', host) as client from information_schema.processlist"
+                                + " where command = 'Query' and state like 'Commit%' and user <> 'system user'");
+    }
+
     /** A client that commits despite {@code read_only}; empty if none was seen. A commit seen by two consecutive calls was not rejected. */
-    private String committingClient() throws ServerError, IOException {
+    private String committingClient(CompletableFuture<List<Map<String, String>>> commits)
+            throws ServerError, IOException {
         Set<String> before = committing;
-        committing = !last.isMariaDb()
-                ? Set.of()
-                : run("select concat(user, '@', host) as client from information_schema.processlist"
-                                + " where command = 'Query' and state like 'Commit%' and user <> 'system user'")
-                        .stream()
-                        .map(row -> row.getOrDefault("client", ""))
-                        .collect(Collectors.toSet());
+        committing = session().await(commits, TIMEOUT).stream()
+                .map(row -> row.getOrDefault("client", ""))
+                .collect(Collectors.toSet());
         return committing.stream().filter(before::contains).findFirst().orElse("");
     }
 
@@ -702,7 +758,6 @@ public final class MySqlAdmin implements AutoCloseable {
      */
     private void fence() throws ServerError, IOException {
         ServerSession locked = session();
-        run("set session lock_wait_timeout = 10");
         checkGuard();
         long begin = System.nanoTime();
         CompletableFuture<?> settingReadOnly = locked.send(readOnly());
@@ -728,7 +783,6 @@ public final class MySqlAdmin implements AutoCloseable {
                 if (hasDisabledSemiSync && !isReadOnly) {
                     restoreSemiSync(semiSync + " = 1");
                 }
-                resetLockWaitTimeout();
             }
         }
     }
@@ -774,21 +828,21 @@ public final class MySqlAdmin implements AutoCloseable {
     private boolean killClients(ServerSession via, Duration time) throws ServerError, IOException {
         int killed = 0;
         long end = System.nanoTime() + time.toNanos();
-        List<Map<String, String>> clients;
+        List<String> clients;
         do {
-            clients = via.run(
+            clients = ids(via.run(
                     "select id from information_schema.processlist where id <> connection_id()"
                             + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')"
                             + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
                             // includes a no-op transaction of this node that timed out
                             + " or " + IS_COMMITTING + ")"
                             + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,
-                    TIMEOUT);
+                    TIMEOUT));
             ServerError denied = null;
-            for (Map<String, String> client : clients) {
+            for (int first = 0; first < clients.size(); first += KILL_BATCH) {
                 checkGuard();
                 try {
-                    kill(via, client.getOrDefault("id", client.getOrDefault("ID", "0")));
+                    kill(via, clients.subList(first, Math.min(first + KILL_BATCH, clients.size())));
                 } catch (ServerError e) {
                     denied = e;
                 }
@@ -818,24 +872,38 @@ public final class MySqlAdmin implements AutoCloseable {
                     && System.nanoTime() - begin < STATEMENT_TIMEOUT.toNanos()) {
                 killApplierIfDrained();
             }
-        } catch (ServerError e) {
+        } catch (ServerError | IOException e) {
             LOG.warn("{}: {} may wait a minute for a partial transaction: {}", address, sql, e.getMessage());
-        } finally {
+        }
+        try {
             finish(locked, sql, stopping, begin, STATEMENT_TIMEOUT);
+        } catch (ServerError e) {
+            if (!e.code().equals(BACKUP_LOCK_ERROR)) {
+                throw e;
+            }
+            // for as long as a backup runs (LOCK INSTANCE FOR BACKUP), MySQL refuses to stop even an idle applier
+            change(sql + " io_thread");
+            long end = System.nanoTime() + TIMEOUT.toNanos();
+            while (killApplierIfDrained()) {
+                if (System.nanoTime() > end) {
+                    throw e;
+                }
+                LockSupport.parkNanos(APPLIER_POLL_INTERVAL.toNanos() / 10);
+            }
         }
     }
 
-    private void killApplierIfDrained() throws ServerError, IOException {
+    /** Returns whether the applier was running. */
+    private boolean killApplierIfDrained() throws ServerError, IOException {
         try (ServerSession other = connect()) {
             ServerStatus now = other.status(TIMEOUT);
             if (now.executed().contains(now.retrieved())) {
                 checkGuard();
                 // the receiver has stopped already
-                for (Map<String, String> thread : other.run(
-                        "select id as id from information_schema.processlist where user = 'system user'", TIMEOUT)) {
-                    kill(other, thread.getOrDefault("id", "0"));
-                }
+                String threads = "select id as id from information_schema.processlist where user = 'system user'";
+                kill(other, ids(other.run(threads, TIMEOUT)));
             }
+            return now.sources().stream().anyMatch(ServerStatus.Source::isApplying);
         }
     }
 
@@ -860,28 +928,29 @@ public final class MySqlAdmin implements AutoCloseable {
      * @param requiredAcks the number of ACKs that a commit needs; 0 for asynchronous replication
      */
     private void promote(int requiredAcks, long timeoutMillis) throws ServerError, IOException {
-        ServerStatus now = refresh();
+        ServerStatus now = last;
         if (!now.sources().isEmpty()) {
             stopReplication();
             change("reset " + replicaKeyword() + " all");
         }
         if (requiredAcks > 0) {
-            set(now.semiSyncVariable(false, "enabled"), "0");
-            set(now.semiSyncVariable(true, "timeout"), Long.toString(timeoutMillis));
+            List<String> assignments = new ArrayList<>(List.of(
+                    now.semiSyncVariable(false, "enabled") + " = 0",
+                    now.semiSyncVariable(true, "timeout") + " = " + timeoutMillis));
+            BiConsumer<String, String> ensure = (variable, value) -> {
+                if (!value.equals(now.settings().getOrDefault(variable, value))) {
+                    assignments.add(variable + " = " + value);
+                }
+            };
+            ensure.accept(now.semiSyncVariable(true, "wait_point"), "AFTER_SYNC");
+            ensure.accept(now.waitNoReplicaVariable(), "ON");
             if (requiredAcks != now.requiredAcks()) {
-                set(now.ackCountVariable(), Integer.toString(requiredAcks));
+                assignments.add(now.ackCountVariable() + " = " + requiredAcks);
             }
-            setUnless(now, now.semiSyncVariable(true, "wait_point"), "AFTER_SYNC");
-            setUnless(now, now.waitNoReplicaVariable(), "ON");
-            set(now.semiSyncVariable(true, "enabled"), "1");
+            assignments.add(now.semiSyncVariable(true, "enabled") + " = 1");
+            set(assignments);
         }
         change("set global read_only = 0");
-    }
-
-    private void setUnless(ServerStatus now, String variable, String value) throws ServerError, IOException {
-        if (!value.equals(now.settings().getOrDefault(variable, value))) {
-            set(variable, value);
-        }
     }
 
     /**
@@ -891,7 +960,7 @@ public final class MySqlAdmin implements AutoCloseable {
      */
     private void repoint(Operation.Repoint repoint, ServerStatus source) throws ServerError, IOException {
         HostPort master = repoint.source();
-        ServerStatus now = refresh();
+        ServerStatus now = last;
         boolean isRepointed = now.sources().stream()
                 .allMatch(each -> each.host().equals(master.host()) && each.port() == master.port());
         if (isRepointed
@@ -901,7 +970,7 @@ public final class MySqlAdmin implements AutoCloseable {
             return;
         }
         boolean wasMaster = now.sources().isEmpty();
-        dropTestChannel();
+        testChannelRemoval().forEach(session()::post);
         boolean hasClients = wasMaster && !disconnectClients(TIMEOUT);
         if (!wasMaster) {
             stopReplication();
@@ -913,17 +982,19 @@ public final class MySqlAdmin implements AutoCloseable {
         if (now.isMariaDb() && !last.ownMissingFrom(source).isEmpty()) {
             acceptOwnTransactions(repoint, last.ownMissingFrom(source));
         }
-        if (now.isSemiSyncMaster()) {
+        List<String> assignments = new ArrayList<>();
+        if (last.isSemiSyncMaster()) {
             killCommittingClients(session());
             // otherwise the applier would wait for ACKs from replicas that this server no longer has
-            set(now.semiSyncVariable(true, "enabled"), "0");
+            assignments.add(now.semiSyncVariable(true, "enabled") + " = 0");
         }
-        if (repoint.sendsAcks()) {
-            set(now.semiSyncVariable(false, "enabled"), "1");
-            if (now.hasLongNetTimeout()) {
-                set(now.netTimeoutVariable(), NET_TIMEOUT_SECONDS);
-            }
+        if (repoint.sendsAcks() && !last.isSemiSyncReplica()) {
+            assignments.add(now.semiSyncVariable(false, "enabled") + " = 1");
         }
+        if (repoint.sendsAcks() && last.hasLongNetTimeout()) {
+            assignments.add(now.netTimeoutVariable() + " = " + NET_TIMEOUT_SECONDS);
+        }
+        set(assignments);
         change((now.isMariaDb() ? "change master to " : "change replication source to ")
                 + (replication.get() == null && !wasMaster ? address(master) : sourceOptions(master))
                 + (!wasMaster

@@ -136,8 +136,8 @@ final class MySqlConnection extends SqlConnection {
     }
 
     private void endQuery(@Nullable ServerError error) {
-        step = Step.IDLE;
         completeQuery(error);
+        step = awaitsResponse() ? Step.COLUMN_COUNT : Step.IDLE;
     }
 
     private void greeted(ChannelHandlerContext connected, int sequence, ByteBuf message) throws ServerError {
@@ -280,7 +280,7 @@ final class MySqlConnection extends SqlConnection {
 
     @Override
     void sendQuery(ChannelHandlerContext connected, String sql) {
-        step = Step.COLUMN_COUNT;
+        step = step == Step.IDLE ? Step.COLUMN_COUNT : step;
         send(connected, 0, connected.alloc().buffer().writeByte(COM_QUERY).writeBytes(utf8(sql)));
     }
 }

@@ -35,9 +35,14 @@ final class ServerSession implements AutoCloseable {
         return await(send(sql), timeout);
     }
 
-    /** Starts a statement without waiting. Pass the result to {@link #await} before the next one. */
+    /** Starts a statement without waiting; pass the result to {@link #await}. The next one can follow at once, and runs even if this one fails. */
     CompletableFuture<List<Map<String, String>>> send(String sql) {
         return connection.query(sql);
+    }
+
+    /** Sends a statement whose outcome does not matter. It costs no round trip. */
+    void post(String sql) {
+        var unused = send(sql);
     }
 
     /** Queries the server's status. Throws like {@link #run}. */

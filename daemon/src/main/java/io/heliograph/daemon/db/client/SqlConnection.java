@@ -8,9 +8,11 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
@@ -20,7 +22,7 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a database server, with one query at a time. Whatever the server sends costs a bounded amount of memory.
+ * A connection to a database server, whose queries run in the order in which they are sent. Whatever the server sends costs a bounded amount of memory.
  *
  * <p>Threads: those of Netty; {@link #query} any.
  */
@@ -43,12 +45,17 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** {@link System#nanoTime} at which the server last reported no replication source; null if it has one, or was not queried. */
     volatile @Nullable Long noSourceNanos;
 
+    /** The statement with which the replication sources were last queried; null before the first time. */
+    volatile @Nullable String sourcesQuery;
+
     final DatabaseLogin login;
     private final HostPort server;
     private @Nullable ChannelHandlerContext context;
 
-    // the query in progress
-    private @Nullable CompletableFuture<List<Map<String, String>>> result;
+    /** The queries that await their responses, oldest first. */
+    private final Queue<CompletableFuture<List<Map<String, String>>>> results = new ArrayDeque<>();
+
+    // the response in progress
     final List<String> columns = new ArrayList<>();
     private final List<Map<String, String>> rows = new ArrayList<>();
     private int received;
@@ -59,7 +66,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     /**
-     * Sends a query.
+     * Sends a query, without waiting for the responses to earlier ones. It runs even if one of those fails.
      *
      * @return the rows, as maps from column name to value without SQL NULLs; fails with a {@link ServerError}, or with an {@link
      *     IOException} after which the connection is closed
@@ -71,14 +78,11 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
             return CompletableFuture.failedFuture(new IOException("not connected"));
         }
         connected.executor().execute(() -> {
-            if (result != null || !connected.channel().isActive()) {
-                future.completeExceptionally(new IOException("the connection is closed or busy"));
+            if (!connected.channel().isActive()) {
+                future.completeExceptionally(new IOException("the connection is closed"));
                 return;
             }
-            columns.clear();
-            rows.clear();
-            received = 0;
-            result = future;
+            results.add(future);
             sendQuery(connected, sql);
         });
         return future;
@@ -115,13 +119,23 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
+    boolean awaitsResponse() {
+        return !results.isEmpty();
+    }
+
     void completeQuery(@Nullable Throwable error) {
-        CompletableFuture<List<Map<String, String>>> ended = result;
-        result = null;
-        if (ended != null && error != null) {
+        CompletableFuture<List<Map<String, String>>> ended = results.poll();
+        if (ended == null) {
+            return;
+        }
+        List<Map<String, String>> all = List.copyOf(rows);
+        columns.clear();
+        rows.clear();
+        received = 0;
+        if (error != null) {
             ended.completeExceptionally(error);
-        } else if (ended != null) {
-            ended.complete(List.copyOf(rows));
+        } else {
+            ended.complete(all);
         }
     }
 
@@ -215,6 +229,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     private void fail(Throwable cause) {
         loggedIn.completeExceptionally(cause);
-        completeQuery(cause);
+        while (awaitsResponse()) {
+            completeQuery(cause);
+        }
     }
 }

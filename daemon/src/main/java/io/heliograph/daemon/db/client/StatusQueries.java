@@ -114,7 +114,11 @@ final class StatusQueries {
      * @param maxAge a master's replication status is queried at most ten times in this period
      */
     static CompletableFuture<ServerStatus> mysql(SqlConnection connection, Duration maxAge) {
-        return select(connection, MYSQL_STATUS).thenCompose(rows -> {
+        var status = select(connection, MYSQL_STATUS);
+        // if both queries are needed, they share one round trip
+        String expected = maxAge.isZero() ? connection.sourcesQuery : null;
+        var early = expected == null ? null : select(connection, expected);
+        return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(role);
             boolean isMariaDb = role.getOrDefault("version", "").contains("MariaDB");
@@ -128,7 +132,9 @@ final class StatusQueries {
                     && System.nanoTime() - noSourceNanos < maxAge.toNanos() / 10) {
                 return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), isMariaDb, false));
             }
-            return select(connection, statement).handle((all, failure) -> {
+            connection.sourcesQuery = statement;
+            var response = early != null && statement.equals(expected) ? early : select(connection, statement);
+            return response.handle((all, failure) -> {
                 if (failure != null) {
                     throw explain(failure, settings, isGroup, isMariaDb);
                 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
@@ -241,7 +242,7 @@ final class AdminLoop {
             return;
         }
         Guard guard = Guard.of(context.leaderTerm(), cluster);
-        afterBarrier(() -> {
+        Runnable execute = () -> {
             Wait operations = new Wait(ROUND_TIMEOUT, () -> sleep(pause.get()));
             for (Action.Run run : runs) {
                 if (!busy.containsKey(run.server())) {
@@ -255,7 +256,12 @@ final class AdminLoop {
             if (operations.pending == 0) {
                 sleep(RETRY_INTERVAL);
             }
-        });
+        };
+        if (runs.stream().allMatch(run -> run.operation() instanceof Operation.FindCommittingClient)) {
+            execute.run(); // changes nothing, and applications are waiting
+        } else {
+            afterBarrier(execute);
+        }
     }
 
     /** Ends a round with a call whose result the next round needs. */

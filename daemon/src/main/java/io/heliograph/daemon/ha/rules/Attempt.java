@@ -143,6 +143,8 @@ public final class Attempt {
             marker = (GtidSet) value;
         } else if (operation instanceof Operation.EnableEvents) {
             hasEnabledEvents = (Boolean) value;
+        } else if (operation instanceof Operation.Demote) {
+            clientChecks = 1;
         } else if (operation instanceof Operation.FindCommittingClient) {
             clientChecks++;
             rollbackCause = value.equals("") ? rollbackCause : privilegedWriter((String) value, run.server());

@@ -285,7 +285,7 @@ public final class FakeDatabase implements AutoCloseable {
         }
     }
 
-    private static final Pattern SET = Pattern.compile("set global (\\w+) = (.*)");
+    private static final Pattern SET = Pattern.compile("global (\\w+) = ([^,]*)");
     private static final Pattern PORT = Pattern.compile("_port = (\\d+)");
 
     private List<Map<String, String>> answer(String query, long connection) throws IOException, InterruptedException {
@@ -463,20 +463,19 @@ public final class FakeDatabase implements AutoCloseable {
             return List.of(row);
         }
         Matcher set = SET.matcher(query);
-        if (query.equals("set global rpl_semi_sync_master_enabled = 0") && isCommitting) {
+        if (query.startsWith("set global rpl_semi_sync_master_enabled = 0") && isCommitting) {
             falselyAcknowledged += clients;
             isCommitting = false;
         }
         while (query.startsWith("set global read_only = 1") && isCommitting) {
             Thread.sleep(1);
         }
-        if (set.matches()) {
+        while (query.startsWith("set global ") && set.find()) {
             if (set.group(1).endsWith("read_only")) {
                 readOnly = set.group(2).equals("1");
             } else {
                 variables.put(set.group(1), set.group(2));
             }
-            return null;
         }
         if (query.startsWith("reset ")) {
             source = 0;

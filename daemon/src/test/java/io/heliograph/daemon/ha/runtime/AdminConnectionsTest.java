@@ -216,6 +216,18 @@ class AdminConnectionsTest {
         read(master);
     }
 
+    @Test
+    void when_a_connection_is_lost_with_several_statements_pending_then_the_operation_ends_at_once()
+            throws IOException {
+        start(true);
+        CompletableFuture<Outcome<Boolean>> demotion =
+                hold(master, "set session lock_wait_timeout = 1", () -> execute(master, new Operation.Demote()));
+
+        master.down();
+
+        assertThat(demotion.join().message()).isNotEmpty().doesNotStartWith("no response");
+    }
+
     // ---- guards
 
     @Test
@@ -242,7 +254,9 @@ class AdminConnectionsTest {
         assertThat(admin.execute("orders", master.address(), repoint(replica), () -> master.clients > 1_190)
                         .state())
                 .isEqualTo(State.NOT_SENT);
-        assertThat(master.clients).isEqualTo(1_190);
+        assertThat(master.clients)
+                .as("the guard is checked before each batch of 100")
+                .isEqualTo(1_100);
     }
 
     // ---- former masters
@@ -398,6 +412,7 @@ class AdminConnectionsTest {
 
         succeed(replica, PROMOTE);
         succeed(replica, new Operation.Demote());
+        read(replica);
         succeed(replica, repoint(master));
         succeed(replica, PROMOTE);
 

@@ -1,0 +1,75 @@
+package io.heliograph.it.operations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome.State;
+import io.heliograph.it.servers.MariaDbReplicas;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Adds what the simulated servers do not model: privileges, and the defaults of a session. */
+abstract class RealOperationContract extends OperationContract {
+
+    private static final String ADMIN = "'" + MariaDbReplicas.ADMIN + "'@'%'";
+
+    private RealPair real() {
+        return (RealPair) servers;
+    }
+
+    private void revoke(int server, String privilege) {
+        real().administer(server, "revoke " + privilege + " on *.* from " + ADMIN);
+        real().disconnectLeader();
+    }
+
+    @Test
+    void when_a_statement_is_denied_then_the_error_has_the_grant_after_which_the_operation_succeeds() {
+        String grant = "grant reload on *.* to " + ADMIN;
+        revoke(2, "reload");
+        try {
+            assertThat(run(2, PROMOTE).message()).endsWith("; run " + grant);
+            assertThat(servers.read(2).isWritable()).isFalse();
+        } finally {
+            real().administer(2, grant);
+        }
+
+        assertThat(run(2, PROMOTE).state())
+                .as("with the privileges of the old login")
+                .isEqualTo(State.ERROR);
+        assertThat(servers.readReportsLostLock(2)).isTrue();
+        succeed(2, PROMOTE);
+    }
+
+    @Test
+    void when_a_kill_is_denied_then_fencing_fails_with_the_grant_after_which_it_succeeds() throws SQLException {
+        String privilege = real().either("connection admin", "system_user");
+        String grant = "grant " + privilege + " on *.* to " + ADMIN;
+        Connection client = real().hold(1, List.of());
+        revoke(1, privilege);
+        try {
+            assertThat(run(1, new Operation.Fence()).message())
+                    .startsWith("cannot kill")
+                    .endsWith("; run " + grant);
+            assertThat(servers.read(1).isWritable()).isFalse();
+            assertThat(client.isValid(5)).isTrue();
+        } finally {
+            real().administer(1, grant);
+        }
+
+        succeed(1, new Operation.Fence());
+        assertThat(client.isValid(5)).isFalse();
+    }
+
+    @Test
+    void when_the_server_has_unusual_session_defaults_then_it_is_still_demoted() {
+        real().run(1, "set global autocommit = 0, global sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES'");
+        try {
+            real().disconnectLeader();
+            succeed(1, new Operation.Demote());
+        } finally {
+            real().run(1, "set global autocommit = 1, global sql_mode = default");
+        }
+    }
+}

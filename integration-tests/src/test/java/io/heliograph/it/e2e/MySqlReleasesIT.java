@@ -52,8 +52,8 @@ class MySqlReleasesIT {
         try (HeliographGroup group = startNode();
                 WritingApplication application = WritingApplication.start(
                         servers.stream().map(MySqlServer::jdbcUrl).toList());
-                TcpRelay relay =
-                        TcpRelay.start(0, HostPort.parse(second.address()).port())) {
+                TcpRelay one = relayTo(second);
+                TcpRelay other = relayTo(second)) {
             HeliographNode node = group.awaitLeader();
             application.awaitWrites(20);
             assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
@@ -79,6 +79,7 @@ class MySqlReleasesIT {
                                 + " from performance_schema.replication_connection_configuration")))
                         .as("seconds until %s stops reconnecting", replica.address())
                         .isGreaterThanOrEqualTo(86_400);
+                TcpRelay relay = replica == servers.get(0) ? one : other;
                 replica.run(
                         "stop replica", "change replication source to source_port = " + relay.port(), "start replica");
             }
@@ -87,13 +88,16 @@ class MySqlReleasesIT {
                     .atMost(SOON)
                     .until(() -> topology(node).at("/readiness/ready").asBoolean());
 
-            crashInMidTransaction(second, relay);
+            crashInMidTransaction(second, List.of(one, other));
 
             await("the failover")
                     .atMost(SOON)
                     .until(() -> !topology(node).path("master").asText().equals(second.address()));
             application.awaitWrites(20);
             application.stop();
+            assertThat(application.outage())
+                    .as("MySQL alone waits a minute for the rest, and Heliograph 30 s for a statement")
+                    .isLessThan(Duration.ofSeconds(30));
             int master = servers.stream()
                     .map(MySqlServer::address)
                     .toList()
@@ -190,9 +194,13 @@ class MySqlReleasesIT {
         assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
     }
 
-    /** At least one replica receives part of a transaction of many events; both share the limit of the relay. */
-    private static void crashInMidTransaction(MySqlServer master, TcpRelay relay) {
-        relay.freezeAfter(2_000_000);
+    private static TcpRelay relayTo(MySqlServer server) {
+        return TcpRelay.start(0, HostPort.parse(server.address()).port());
+    }
+
+    /** Each replica receives part of a transaction of many events, and begins to apply it. Its reconnection is refused. */
+    private void crashInMidTransaction(MySqlServer master, List<TcpRelay> relays) {
+        relays.forEach(relay -> relay.freezeAfter(2_000_000));
         new Thread(() -> {
                     try {
                         master.run(
@@ -203,9 +211,15 @@ class MySqlReleasesIT {
                     }
                 })
                 .start();
-        await("the partial transaction").atMost(SOON).until(relay::hasCut);
+        await("the partial transaction").atMost(SOON).until(() -> relays.stream()
+                .allMatch(TcpRelay::hasCut));
+        for (MySqlServer replica : List.of(servers.get(0), servers.get(2))) {
+            await("the applier").atMost(SOON).until(() -> !replica.query(
+                            "select trx_id from information_schema.innodb_trx where trx_rows_modified > 10")
+                    .isEmpty());
+        }
         master.stop();
-        relay.cut();
+        relays.forEach(TcpRelay::close);
     }
 
     private void startServers(Release release) throws SQLException {

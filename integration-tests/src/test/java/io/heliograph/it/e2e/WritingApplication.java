@@ -28,6 +28,7 @@ final class WritingApplication implements AutoCloseable {
     private final Thread thread = new Thread(this::write, "application");
     private volatile boolean isStopped;
     private int number;
+    private Duration outage = Duration.ZERO;
 
     /**
      * @param servers JDBC URLs
@@ -61,6 +62,7 @@ final class WritingApplication implements AutoCloseable {
 
     private void write() {
         long last = System.nanoTime();
+        int master = 0;
         for (int server = 0; !isStopped; server = (server + 1) % servers.size()) {
             try (Connection connection = connect(server, Duration.ofSeconds(1), Duration.ofSeconds(3));
                     Statement statement = connection.createStatement()) {
@@ -70,6 +72,10 @@ final class WritingApplication implements AutoCloseable {
                     last = System.nanoTime();
                     synchronized (this) {
                         acknowledged.add(number);
+                        if (server != master) {
+                            master = server;
+                            outage = pause;
+                        }
                         if (pause.compareTo(PAUSE) > 0) {
                             pauses.add(pause.toMillis());
                         }
@@ -90,6 +96,11 @@ final class WritingApplication implements AutoCloseable {
 
     synchronized List<Long> pauses() {
         return List.copyOf(pauses);
+    }
+
+    /** The time from the last write on the previous master to the first on the current one. */
+    synchronized Duration outage() {
+        return outage;
     }
 
     void awaitWrites(int count) {

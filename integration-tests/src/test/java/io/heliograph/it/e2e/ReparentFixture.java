@@ -141,12 +141,16 @@ abstract class ReparentFixture {
     }
 
     void replicateSemiSynchronously() throws SQLException {
+        replicateSemiSynchronously(1);
+    }
+
+    void replicateSemiSynchronously(int master) throws SQLException {
         databases.run(
-                1,
+                master,
                 "set global rpl_semi_sync_master_timeout = 86400000",
                 "set global rpl_semi_sync_master_wait_point = 'AFTER_SYNC'",
                 "set global rpl_semi_sync_master_enabled = 1");
-        for (int i = 2; i <= 3; i++) {
+        for (int i : new int[] {master % 3 + 1, (master + 1) % 3 + 1}) {
             databases.run(
                     i,
                     "set global slave_net_timeout = 4",

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.DistantServers;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -119,6 +121,46 @@ class ReparentIT extends ReparentFixture {
                             "forced-failover pre-failover " + address(3),
                             "forced-failover pre-promote " + address(3),
                             "forced-failover post-promote " + address(3)));
+        }
+    }
+
+    /** At 80 ms each, twelve round trips take a second. */
+    @Test
+    void when_the_servers_are_far_from_the_leader_then_writes_stop_for_at_most_twelve_round_trips() throws Exception {
+        try (DistantServers distant = new DistantServers(MariaDbReplicas.ADMIN, Duration.ofMillis(80));
+                WritingApplication application = application()) {
+            List<String> relays =
+                    List.of(distant.relayTo(address(1)), distant.relayTo(address(2)), distant.relayTo(address(3)));
+            HeliographNode leader = group.awaitLeader();
+            leader.delete("/v1/clusters/orders").orThrow();
+            leader.put("/v1/clusters/orders", Map.of("master", relays.get(0), "servers", relays))
+                    .orThrow();
+            for (boolean isSemiSync : new boolean[] {false, true}) {
+                if (isSemiSync) {
+                    replicateSemiSynchronously(2);
+                }
+                application.awaitWrites(20);
+
+                String candidate = relays.get(isSemiSync ? 2 : 1);
+                switchover(Map.of("candidate", candidate)).orThrow();
+
+                awaitReparentDone(leader);
+                application.awaitWrites(20);
+                // the rounds before the promotion, and then the longer of the promotion and the repointing of a replica
+                // for the first ACK
+                int roundTrips = distant.roundTrips(relays.get(isSemiSync ? 1 : 0), "read_only = 1", "stop slave")
+                        - 1
+                        + Math.max(
+                                distant.roundTrips(candidate, "stop slave", "read_only = 0"),
+                                isSemiSync ? distant.roundTrips(relays.get(0), "stop slave", "start slave") : 0);
+                System.out.printf(
+                        "MariaDB, semi-sync %s: no writes for %d ms, %d round trips%n",
+                        isSemiSync, application.outage().toMillis(), roundTrips);
+                assertThat(roundTrips).isLessThanOrEqualTo(12);
+            }
+            application.stop();
+            assertThat(application.missingOn(2)).isEmpty();
+            assertThat(query(3, "select @@rpl_semi_sync_master_enabled")).isEqualTo("1");
         }
     }
 

@@ -31,6 +31,9 @@ public sealed interface Operation<T> {
         }
     }
 
+    /** Starts the receiver thread only. Its semi-sync setting stays as it is. */
+    record StartReceiver() implements Operation<Boolean> {}
+
     record StartApplier() implements Operation<Boolean> {}
 
     /**

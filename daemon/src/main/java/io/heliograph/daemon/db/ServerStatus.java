@@ -3,6 +3,7 @@ package io.heliograph.daemon.db;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -117,6 +118,10 @@ public record ServerStatus(
             @JsonIgnore GtidSet retrieved,
             String error) {
 
+        private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("This was attempt (\\d+)/\\1,");
+        private static final Pattern MARIADB_RETRIES =
+                Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9}) ");
+
         /** The JSON between nodes omits {@code retrieved}. */
         public Source {
             retrieved = Objects.requireNonNullElse(retrieved, GtidSet.NONE);
@@ -124,6 +129,22 @@ public record ServerStatus(
 
         public static Source of(String id, String host, int port, boolean isReceiving) {
             return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "");
+        }
+
+        /**
+         * Whether the receiver has ended after its last attempt to connect, and not because its login is wrong. MySQL numbers the attempts
+         * in its error. MariaDB only names its limits, so that the time must tell.
+         *
+         * @param triedFor the longest time for which it can have tried to connect
+         */
+        public boolean hasUsedUpRetries(Duration triedFor) {
+            if (isStarted || error.contains("Access denied")) {
+                return false;
+            }
+            Matcher limits = MARIADB_RETRIES.matcher(error);
+            return limits.find()
+                    ? triedFor.toSeconds() >= Long.parseLong(limits.group(1)) * (Long.parseLong(limits.group(2)) - 1)
+                    : MYSQL_LAST_ATTEMPT.matcher(error).find();
         }
     }
 

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -81,9 +82,12 @@ class MySqlReleasesIT {
                         .isGreaterThanOrEqualTo(86_400);
                 TcpRelay relay = replica == servers.get(0) ? one : other;
                 replica.run(
-                        "stop replica", "change replication source to source_port = " + relay.port(), "start replica");
+                        "stop replica",
+                        "change replication source to source_retry_count = 4, source_port = " + relay.port(),
+                        "start replica");
             }
             application.awaitWrites(20);
+            outlastRetries(node, servers.get(2), other);
             await("readiness")
                     .atMost(SOON)
                     .until(() -> topology(node).at("/readiness/ready").asBoolean());
@@ -192,6 +196,20 @@ class MySqlReleasesIT {
     private static void heliograph(HeliographGroup group, String command) {
         CliResult result = group.cli((command + " -e " + group.awaitLeader().httpUri()).split(" "));
         assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+    }
+
+    /** Breaks a replica's connections until its receiver has ended, and the leader has restarted it. */
+    private static void outlastRetries(HeliographNode node, MySqlServer replica, TcpRelay relay) {
+        Callable<Boolean> isConnected =
+                () -> replica.query("select service_state from performance_schema.replication_connection_status")
+                        .equals("ON");
+        await("the receiver").atMost(SOON).until(isConnected);
+        relay.cutEachAfter(1);
+        relay.cutAfter(1);
+        await("the restart").atMost(SOON).until(() -> node.lastLines()
+                .contains("Restarted the receiver of " + replica.address()));
+        relay.heal();
+        await("the restarted receiver").atMost(SOON).until(isConnected);
     }
 
     private static TcpRelay relayTo(MySqlServer server) {

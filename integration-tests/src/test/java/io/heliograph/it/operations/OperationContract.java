@@ -232,6 +232,17 @@ abstract class OperationContract {
     }
 
     @Test
+    void when_only_the_receiver_is_started_then_a_stopped_applier_stays_stopped() {
+        servers.stopApplier(2);
+        succeed(2, new Operation.StopReceiver());
+
+        succeed(2, new Operation.StartReceiver());
+
+        assertThat(source(2).isStarted()).isTrue();
+        assertThat(source(2).isApplying()).isFalse();
+    }
+
+    @Test
     void when_a_server_has_no_source_then_its_replication_cannot_be_started() {
         assertThat(run(1, new Operation.StartApplier()).state()).isEqualTo(State.ERROR);
         assertThat(run(1, new Operation.StartReplication(false)).state()).isEqualTo(State.ERROR);

@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome.State;
+import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Adds what the simulated servers do not model: privileges, and the defaults of a session. */
+/** Adds what the simulated servers do not model: privileges, the texts of errors, and the defaults of a session. */
 abstract class RealOperationContract extends OperationContract {
 
     private static final String ADMIN = "'" + MariaDbReplicas.ADMIN + "'@'%'";
@@ -60,6 +62,37 @@ abstract class RealOperationContract extends OperationContract {
 
         succeed(1, new Operation.Fence());
         assertThat(client.isValid(5)).isFalse();
+    }
+
+    @Test
+    void when_a_receiver_ends_then_its_error_tells_whether_it_has_used_up_its_retries() {
+        String change = real().either(
+                        "change master to master_connect_retry = %d, master_port = %d",
+                        "change replication source to source_retry_count = 2, source_connect_retry = %d, source_port = %d");
+        try (TcpRelay relay = TcpRelay.start(0, servers.address(1).port())) {
+            relay.cutEachAfter(1);
+            real().run(2, "stop replica", change.formatted(60, relay.port()), "start replica");
+            servers.eventually(() -> assertThat(source(2).error()).contains("connecting to"));
+            real().run(2, "stop replica io_thread");
+            assertThat(source(2).hasUsedUpRetries(Duration.ofSeconds(30)))
+                    .as(source(2).error())
+                    .isFalse();
+
+            real().run(2, "stop replica", change.formatted(1, relay.port()), "start replica");
+            servers.eventually(() -> assertThat(source(2).isStarted()).isFalse());
+            assertThat(source(2).hasUsedUpRetries(Duration.ofSeconds(1)))
+                    .as(source(2).error())
+                    .isTrue();
+
+            relay.heal();
+            succeed(2, new Operation.StartReceiver());
+            commit(1);
+            awaitReplicated(1, 2);
+            real().run(2, "stop replica io_thread");
+            assertThat(source(2).hasUsedUpRetries(Duration.ofDays(9)))
+                    .as(source(2).error())
+                    .isFalse();
+        }
     }
 
     @Test

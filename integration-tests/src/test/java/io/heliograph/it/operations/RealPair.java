@@ -76,7 +76,7 @@ final class RealPair implements ServerPair {
     }
 
     static RealPair mariaDb() throws SQLException {
-        MariaDbReplicas started = MariaDbReplicas.start(2);
+        MariaDbReplicas started = MariaDbReplicas.start(2, "--master-retry-count=2");
         List<Server> servers = new ArrayList<>();
         for (int number = 1; number <= 2; number++) {
             started.createAdmin(number);

@@ -25,12 +25,16 @@ public final class MariaDbReplicas implements AutoCloseable {
 
     private final List<MariaDbServer> servers = new ArrayList<>();
 
-    private MariaDbReplicas() {}
+    private final List<String> moreOptions;
 
-    public static MariaDbReplicas start(int count) throws SQLException {
-        MariaDbReplicas replicas = new MariaDbReplicas();
+    private MariaDbReplicas(List<String> moreOptions) {
+        this.moreOptions = moreOptions;
+    }
+
+    public static MariaDbReplicas start(int count, String... moreOptions) throws SQLException {
+        MariaDbReplicas replicas = new MariaDbReplicas(List.of(moreOptions));
         replicas.servers.addAll(Concurrently.start(IntStream.rangeClosed(1, count)
-                .<Supplier<MariaDbServer>>mapToObj(number -> () -> MariaDbServer.start(options(number)))
+                .<Supplier<MariaDbServer>>mapToObj(number -> () -> MariaDbServer.start(replicas.options(number)))
                 .toList()));
         for (int number = 1; number <= count; number++) {
             replicas.configure(number);
@@ -99,14 +103,15 @@ public final class MariaDbReplicas implements AutoCloseable {
         }
     }
 
-    private static String[] options(int number) {
-        return new String[] {
-            "--server-id=" + number,
-            "--log-bin",
-            "--log-slave-updates",
-            "--slave-net-timeout=12",
-            "--max-connections=20"
-        };
+    private String[] options(int number) {
+        List<String> options = new ArrayList<>(List.of(
+                "--server-id=" + number,
+                "--log-bin",
+                "--log-slave-updates",
+                "--slave-net-timeout=12",
+                "--max-connections=20"));
+        options.addAll(moreOptions);
+        return options.toArray(String[]::new);
     }
 
     private void createUser(int number) throws SQLException {

@@ -556,6 +556,8 @@ public final class MySqlAdmin implements AutoCloseable {
             fence();
         } else if (next instanceof Operation.StopReceiver stop) {
             stopReceiver(stop.keepsAcks());
+        } else if (next instanceof Operation.StartReceiver) {
+            change("start " + replicaKeyword() + " io_thread");
         } else if (next instanceof Operation.StartApplier) {
             change("start " + replicaKeyword() + " sql_thread");
         } else if (next instanceof Operation.Promote promote) {

@@ -5,6 +5,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -27,6 +28,7 @@ import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Isolation;
+import io.heliograph.daemon.ha.rules.ReceiverRestarts;
 import io.heliograph.daemon.ha.rules.Reconcile;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Round;
@@ -117,6 +119,7 @@ final class ClusterController {
     private final HookSlot hookSlot;
     private final AdminLoop loop;
     private final LocalFence localFence;
+    private final ReceiverRestarts restarts = new ReceiverRestarts();
 
     private @Nullable Tenure tenure;
     private @Nullable Tenure previousTenure;
@@ -149,6 +152,7 @@ final class ClusterController {
             if (cluster.policy().maxDataLossMillis() > 0) {
                 observeForSelfFencing(cluster, server, result);
             }
+            result.value().result().ifPresent(status -> restarts.observe(server, result.with(status)));
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
@@ -345,7 +349,7 @@ final class ClusterController {
             List<Action.Run> repairs = repairs(cluster, view);
             Map<HostPort, ProbeResult> probed = ownView(cluster);
             if (!repairs.isEmpty()) {
-                loop.act(cluster, repairs, (run, result) -> {}, () -> REPAIR_INTERVAL);
+                loop.act(cluster, repairs, this::repaired, () -> REPAIR_INTERVAL);
             } else if (dueFailover(cluster, probed, false).isPresent()
                     || !repairs(cluster, probed).isEmpty()) {
                 // the periodic probes are behind, or a server has not responded to the admin login
@@ -483,12 +487,30 @@ final class ClusterController {
     private List<Action.Run> repairs(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
         long millis = context.now().millis();
         // during a pause, the operator may be rearranging the replicas
-        Predicate<HostPort> isDead = server -> context.state().pausedUntil(cluster) <= millis
+        boolean isPaused = context.state().pausedUntil(cluster) > millis;
+        Predicate<HostPort> isDead = server -> !isPaused
                 && Optional.ofNullable(probes.report(alias).get(server))
                         .filter(probe -> probe.state() == ProbeResult.State.UNREACHABLE
                                 && probe.sinceMillis() > ORPHAN_DELAY.toMillis())
                         .isPresent();
-        return Reconcile.repairs(cluster, view, isDead, millis);
+        return Stream.concat(
+                        Reconcile.repairs(cluster, view, isDead, millis).stream(),
+                        isPaused ? Stream.empty() : restarts.due(cluster, view, context.now()).stream())
+                .toList();
+    }
+
+    private void repaired(Action.Run run, Sample<? extends Outcome<?>> result) {
+        if (run.operation() instanceof Operation.StartReceiver) {
+            restarts.attempted(run.server(), result.received());
+            String receiver =
+                    "the receiver of " + run.server() + " in " + alias + ", which had used up its attempts to connect";
+            context.log(
+                    Level.WARN,
+                    result.value().state() == Outcome.State.OK
+                            ? "Restarted " + receiver
+                            : "Cannot restart " + receiver + ": "
+                                    + result.value().message());
+        }
     }
 
     /** Records in the log what the next failover needs to know about semi-sync, or that it cannot rely on it. */

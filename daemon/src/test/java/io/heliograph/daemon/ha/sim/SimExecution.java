@@ -49,6 +49,8 @@ public final class SimExecution<T> {
             if (!stop.keepsAcks()) {
                 add("disable ACKs", () -> server.setSendsAcks(false));
             }
+        } else if (operation instanceof Operation.StartReceiver) {
+            add("start replica io_thread", () -> start(server::startReceiver));
         } else if (operation instanceof Operation.StartApplier) {
             add("start replica sql_thread", () -> start(server::startApplier));
         } else if (operation instanceof Operation.Promote promote) {

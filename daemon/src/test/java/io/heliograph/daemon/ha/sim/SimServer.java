@@ -100,6 +100,9 @@ public final class SimServer {
     private @Nullable Transaction lastReceived;
     private @Nullable SimServer source;
     private long connectRetryMillis = DEFAULT_CONNECT_RETRY_MILLIS;
+    /** 0 for no limit. */
+    private int retryCount;
+
     private long delayMillis;
     private int starts = 1;
 
@@ -132,6 +135,7 @@ public final class SimServer {
     private int sourcePosition;
     private long lastHeard;
     private long nextConnect;
+    private int attempts;
     private String receiverError = "";
     private String applierError = "";
 
@@ -335,6 +339,15 @@ public final class SimServer {
     private void failToConnect(String error) {
         receiverError = error;
         nextConnect = servers.now() + connectRetryMillis;
+        if (retryCount > 0) {
+            attempts++;
+            receiverError = isMariaDb
+                    ? "error reconnecting - retry-time: %d  maximum-retries: %d  message: %s"
+                            .formatted(connectRetryMillis / 1000, retryCount, error)
+                    : "Error reconnecting. This was attempt %d/%d, with a delay. Message: %s"
+                            .formatted(attempts, retryCount, error);
+            receiver = attempts == retryCount ? Receiver.STOPPED : receiver;
+        }
     }
 
     private void connect(SimServer from) {
@@ -352,6 +365,7 @@ public final class SimServer {
         }
         receiver = Receiver.CONNECTED;
         receiverError = "";
+        attempts = 0;
         sourceRun = from.run;
         sourcePosition = 0;
     }
@@ -572,6 +586,17 @@ public final class SimServer {
         connectRetryMillis = millis;
     }
 
+    /** The receiver ends after this many failed attempts to connect. */
+    void setRetryCount(int count) {
+        retryCount = count;
+    }
+
+    /** The receiver ends with an error that is not about its connection. */
+    void failReceiver(String error) {
+        stopReceiver();
+        receiverError = error;
+    }
+
     public void stopReceiver() {
         receiver = Receiver.STOPPED;
     }
@@ -590,6 +615,7 @@ public final class SimServer {
             beforeThreadStarts();
             receiver = Receiver.CONNECTING;
             receiverError = "";
+            attempts = 0;
             nextConnect = servers.now();
             isReceiverSemiSync = sendsAcks;
         }

@@ -1,0 +1,72 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Restarts the receivers of one cluster that have used up their attempts to connect to the master. A receiver that an operator has stopped
+ * between two attempts reports the same error, and must stay stopped: see {@link ServerStatus.Source#hasUsedUpRetries}.
+ */
+public final class ReceiverRestarts {
+
+    /** Between two restarts of the same receiver. */
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+    /** When each receiver was last seen connected or stopped. */
+    private final Map<HostPort, Moment> notConnectingAt = new HashMap<>();
+    /** For each stopped receiver, the longest time for which it can have tried to connect. */
+    private final Map<HostPort, Duration> triedFor = new HashMap<>();
+
+    private final Map<HostPort, Moment> restartedAt = new HashMap<>();
+
+    /** Call for each successful periodic probe. */
+    public void observe(HostPort server, Sample<ServerStatus> probe) {
+        boolean isStarted = probe.value().sources().stream().anyMatch(ServerStatus.Source::isStarted);
+        Moment before =
+                isStarted && probe.value().received().isEmpty() ? null : notConnectingAt.put(server, probe.sent());
+        if (isStarted) {
+            triedFor.remove(server);
+        } else if (before != null) {
+            triedFor.putIfAbsent(server, probe.received().since(before));
+        }
+    }
+
+    /** Call after each attempt to restart a receiver. */
+    public void attempted(HostPort server, Moment now) {
+        restartedAt.put(server, now);
+    }
+
+    /** Returns the restarts that are due. The caller must not run them during a pause. */
+    public List<Action.Run> due(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Now now) {
+        HostPort master = cluster.master().address();
+        if (cluster.isReparenting()
+                || !view.getOrDefault(master, ProbeResult.NOT_PROBED).writable()) {
+            return List.of();
+        }
+        return view.entrySet().stream()
+                .filter(each -> master.equals(each.getValue().source())
+                        && !cluster.isInMaintenance(each.getKey(), now.millis())
+                        && isDue(each.getKey(), each.getValue().server().sources(), now.monotonic()))
+                .map(each -> new Action.Run(each.getKey(), new Operation.StartReceiver()))
+                .toList();
+    }
+
+    private boolean isDue(HostPort server, List<ServerStatus.Source> sources, Moment now) {
+        Moment last = restartedAt.get(server);
+        return sources.size() == 1
+                // otherwise an operator has stopped replication, and MariaDB would discard the relay log
+                && sources.get(0).isApplying()
+                && sources.get(0).hasUsedUpRetries(triedFor.getOrDefault(server, Duration.ZERO))
+                && (last == null || now.isAfter(last.plus(INTERVAL)));
+    }
+}

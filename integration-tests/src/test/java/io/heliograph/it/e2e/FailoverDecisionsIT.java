@@ -328,7 +328,7 @@ class FailoverDecisionsIT extends ReparentFixture {
                     .until(() -> topology(survivor).path("condition").asText().equals("master-read-only"));
             assertThat(survivor.log()).contains("cannot confirm that " + address(3) + " receives");
             databases.run(3, "start slave");
-            await("no reopening without a quorum")
+            await("read-only without a quorum")
                     .during(SEVERAL_ROUNDS)
                     .atMost(SOON)
                     .failFast(() -> isWritable(1))

@@ -180,7 +180,7 @@ final class ClusterController {
     }
 
     /** See {@link LocalFence#onRound}. */
-    void onQuorumInDoubt(NodeContact contact) {
+    void onQuorumRound(NodeContact contact) {
         cluster().ifPresent(cluster -> localFence.onRound(cluster, contact));
         if (localFence.isDue()) {
             advance();
@@ -285,16 +285,15 @@ final class ClusterController {
             List<HostPort> promotable = SelfFence.promotable(
                     cluster, context.state().pausedUntil(cluster), context.now().millis());
             evidence.setSelfFencing(new MasterEvidence.SelfFencing(
-                    SelfFence.watched(promotable, probes.report(alias)),
-                    contact.nodes(),
-                    contact.hasNodeIn(Isolation.dataCentreOfMaster(cluster))));
+                    SelfFence.leaseReplicas(promotable, probes.report(alias)),
+                    contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
             // any node may propose this; the revision and the leader's barriers decide
-            if (localFence.mustReopen(cluster) && !isCommitting) {
+            if (localFence.needsRepromotion(cluster) && !isCommitting) {
                 dueFailover(cluster, ownView(cluster), true)
-                        .ifPresent(reopening -> commit(new Command.BeginReparent(
+                        .ifPresent(repromotion -> commit(new Command.BeginReparent(
                                 alias,
                                 cluster.revision().value(),
-                                reopening,
+                                repromotion,
                                 context.now().millis())));
             }
         }
@@ -382,7 +381,7 @@ final class ClusterController {
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayReopenMaster(isSelfFenced)
+            return assessment.mayRepromoteMaster(isSelfFenced)
                     ? Optional.of(automatic(
                                     cluster,
                                     view,
@@ -550,9 +549,8 @@ final class ClusterController {
         Sample<List<Report>> round = tenure(cluster).lastRound;
         boolean isReachable = view.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
                 .isReachable();
-        NodeContact contact = round != null && !isReachable && isFresh(round, ROUND_TTL)
-                ? new NodeContact(round, context.voters())
-                : null;
+        NodeContact contact =
+                round != null && !isReachable && isFresh(round, ROUND_TTL) ? context.contactOf(round) : null;
         return new Assessment(
                 cluster,
                 view,

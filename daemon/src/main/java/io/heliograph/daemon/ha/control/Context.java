@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.ReplicatedState;
 import java.time.Duration;
@@ -27,6 +28,7 @@ final class Context {
     private record Pending(String alias, Consumer<Sample<?>> continuation) {}
 
     private final Supplier<ReplicatedState> state;
+    private final String node;
     private final Map<Long, Pending> calls = new HashMap<>();
     /** When each recent exception was logged, by cluster and place. */
     private final Map<String, Moment> failures = new HashMap<>();
@@ -41,7 +43,8 @@ final class Context {
     private @Nullable NodeContact contact;
     private @Nullable NodeContact contactWithLeader;
 
-    Context(Supplier<ReplicatedState> state) {
+    Context(Supplier<ReplicatedState> state, String node) {
+        this.node = node;
         this.state = state;
     }
 
@@ -90,6 +93,10 @@ final class Context {
 
     int voters() {
         return voters;
+    }
+
+    NodeContact contactOf(Sample<List<Report>> round) {
+        return new NodeContact(round, voters, node);
     }
 
     void setContact(NodeContact latest) {

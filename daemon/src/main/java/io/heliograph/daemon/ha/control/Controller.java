@@ -62,6 +62,7 @@ public final class Controller {
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks those that are configured on this node
+     * @param node the id of this node
      * @param dataCentre of this node
      * @param isSameHost whether a host name refers to a server; must not block
      */
@@ -70,6 +71,7 @@ public final class Controller {
             Duration replicaInterval,
             Duration blankAfter,
             Set<Hook> hooks,
+            String node,
             String dataCentre,
             BiPredicate<HostPort, String> isSameHost) {}
 
@@ -117,9 +119,9 @@ public final class Controller {
      */
     public Controller(Supplier<ReplicatedState> state, Settings settings) {
         this.settings = settings;
-        this.context = new Context(state);
+        this.context = new Context(state, settings.node());
         this.probes = new ProbeScheduler(context, settings, this::onProbe);
-        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumInDoubt);
+        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumRound);
     }
 
     /**
@@ -331,8 +333,8 @@ public final class Controller {
         }
     }
 
-    private void onQuorumInDoubt(NodeContact contact) {
-        clusters.keySet().forEach(alias -> control(alias, controller -> controller.onQuorumInDoubt(contact)));
+    private void onQuorumRound(NodeContact contact) {
+        clusters.keySet().forEach(alias -> control(alias, controller -> controller.onQuorumRound(contact)));
     }
 
     /** With many clusters, each waits for its periodic refresh: assessing it after each probe would delay the probes. */

@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -55,7 +56,9 @@ final class LocalFence {
     private boolean isDue;
 
     private @Nullable Demotion demotion;
-    /** Whether a leader or the operator has undone the self-fence. That stands until the lease has been renewed. */
+    /** The process of the master that was seen read-only without a quorum; empty for none. */
+    private String readOnlyRun = "";
+    /** Whether a leader or the operator has made that process writable. That stands until the lease has been renewed. */
     private boolean isOverridden;
 
     /**
@@ -103,23 +106,25 @@ final class LocalFence {
         } else if (selfFence == null) {
             selfFence = new SelfFence(cluster, view, context.lastContactWithLeader(), context.moment());
         }
+        List<HostPort> promotable = SelfFence.promotable(
+                cluster, context.state().pausedUntil(cluster), context.now().millis());
+        boolean isLocal = dataCentre.equals(Isolation.dataCentreOfMaster(cluster));
         HostPort replica = selfFence == null
                 ? null
                 : selfFence
                         .observe(
                                 contact.round(),
                                 master,
-                                SelfFence.promotable(
-                                        cluster,
-                                        context.state().pausedUntil(cluster),
-                                        context.now().millis()),
+                                promotable,
                                 view,
                                 probes::pendingSince,
-                                dataCentre.equals(Isolation.dataCentreOfMaster(cluster)),
+                                isLocal,
                                 context.moment())
                         .orElse(null);
         review(cluster);
-        isOverridden &= replica != null;
+        noteOverride(
+                view.getOrDefault(master, ProbeResult.NOT_PROBED),
+                selfFence == null || selfFence.isConfirmed(promotable, master, view));
         isDue = replica != null
                 && !isOverridden
                 && isWritable(cluster)
@@ -134,13 +139,22 @@ final class LocalFence {
         }
     }
 
+    private void noteOverride(ProbeResult master, boolean isLeaseRenewed) {
+        boolean isUndone = master.writable() && master.server().run().equals(readOnlyRun);
+        isOverridden = !isLeaseRenewed && (isOverridden || isUndone);
+        if (master.isReachable() || selfFence == null) {
+            readOnlyRun =
+                    master.isReachable() && !master.writable() ? master.server().run() : "";
+        }
+    }
+
     /** Whether a self-fence needs the admin connections. */
     boolean isDue() {
         return isDue;
     }
 
-    /** Whether the master is read-only because of this node, which has its quorum back. */
-    boolean mustReopen(RegisteredCluster cluster) {
+    /** Whether the master may be read-only because of this node, which has its quorum back. */
+    boolean needsRepromotion(RegisteredCluster cluster) {
         review(cluster);
         return demotion != null && selfFence == null && !isBusy;
     }
@@ -166,7 +180,6 @@ final class LocalFence {
                 master.writable() && context.moment().since(sent.ended()).toMillis() > master.ageMillis();
         if (isReplaced || isUndone) {
             demotion = null;
-            isOverridden = !isReplaced && sent.hasSucceeded();
         }
     }
 

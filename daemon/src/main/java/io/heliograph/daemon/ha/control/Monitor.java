@@ -182,7 +182,7 @@ final class Monitor {
     private final Duration blankAfter;
     private final ProbeScheduler probes;
     private final Listener listener;
-    private final Consumer<NodeContact> onQuorumInDoubt;
+    private final Consumer<NodeContact> onQuorumRound;
     private final Map<String, Progress> clusters = new LinkedHashMap<>();
     /** The start of the next round; null for at once. */
     private @Nullable Moment roundAt;
@@ -193,15 +193,15 @@ final class Monitor {
     private boolean isRoundRunning;
 
     /**
-     * @param onQuorumInDoubt gets each round that lacks the leader or a majority, and the next one
+     * @param onQuorumRound gets each round that lacks the leader or a majority, and the next one
      */
     Monitor(
             Context context,
             Duration blankAfter,
             ProbeScheduler probes,
             Listener listener,
-            Consumer<NodeContact> onQuorumInDoubt) {
-        this.onQuorumInDoubt = onQuorumInDoubt;
+            Consumer<NodeContact> onQuorumRound) {
+        this.onQuorumRound = onQuorumRound;
         this.context = context;
         this.blankAfter = blankAfter;
         this.probes = probes;
@@ -278,10 +278,10 @@ final class Monitor {
         isRoundRunning = false;
         roundAt = context.moment().plus(INTERVAL); // in case of an exception
         NodeContact before = context.contact();
-        NodeContact contact = new NodeContact(round, context.voters());
+        NodeContact contact = context.contactOf(round);
         context.setContact(contact);
         if (!contact.hasLeader() || (before != null && !before.hasLeader())) {
-            onQuorumInDoubt.accept(contact);
+            onQuorumRound.accept(contact);
         }
         noteChanges(round.value());
         requested.forEach((alias, cluster) -> {

@@ -8,6 +8,7 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
@@ -539,6 +540,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 context.runFor(alias, () -> results.put(alias, report(alias)));
             }
         });
+        NodeContact contact = context.contact();
         Set<HostPort> unreachable = targets.values().stream()
                 .filter(Target::isUnreachable)
                 .map(target -> target.address)
@@ -552,7 +554,8 @@ final class ProbeScheduler implements ClusterController.Probes {
                 deadMasters,
                 settings.hooks().contains(Hook.PRE_FAILOVER),
                 unreachable,
-                context.isLeader(),
+                settings.node(),
+                context.isLeader() && contact != null ? contact.nodes() : Set.of(),
                 settings.dataCentre());
     }
 

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.model;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it as JSON; times are ages in milliseconds.
@@ -29,11 +30,10 @@ public record MasterEvidence(
      * What a node that is cut off together with the master will do.
      *
      * @param replicas it demotes the master unless all of these receive from it; empty if it never does
-     * @param nodes the number of voters that responded
-     * @param hasLocalNode whether one of them was in the master's data centre
+     * @param nodes the ids of the responding nodes in the master's data centre; of all, if that is not declared
      */
-    public record SelfFencing(List<HostPort> replicas, int nodes, boolean hasLocalNode) {
-        public static final SelfFencing NONE = new SelfFencing(List.of(), 0, false);
+    public record SelfFencing(List<HostPort> replicas, Set<String> nodes) {
+        public static final SelfFencing NONE = new SelfFencing(List.of(), Set.of());
     }
 
     /** Adds the time that has passed since the node computed the ages. */

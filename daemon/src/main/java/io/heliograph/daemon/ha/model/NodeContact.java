@@ -1,9 +1,11 @@
 package io.heliograph.daemon.ha.model;
 
+import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,38 +14,50 @@ import org.jspecify.annotations.Nullable;
  *
  * @param round their reports, this node's included
  * @param voters number of members with a vote
+ * @param self the id of this node
  */
-public record NodeContact(Sample<List<Report>> round, int voters) {
+public record NodeContact(Sample<List<Report>> round, int voters, String self) {
 
-    public int nodes() {
-        return round.value().size();
+    /** The ids of the nodes that responded. */
+    public Set<String> nodes() {
+        return round.value().stream().map(Report::node).collect(Collectors.toSet());
     }
 
-    /** Whether the leader and a majority responded. The leader then hears from this node before it considers any master dead. */
+    /** Whether a majority responded, and the leader hears this node's reports, so that it considers no master dead that this node reaches. */
     public boolean hasLeader() {
-        return 2 * nodes() > voters && round.value().stream().anyMatch(Report::isLeader);
+        return 2 * round.value().size() > voters
+                && round.value().stream().anyMatch(report -> report.followers().contains(self));
     }
 
-    /** Whether no failover of this master can begin without this node: the leader responded, or a majority has not lost the master. */
+    /** Whether no failover of this master can begin without this node: it has a leader, or a majority has not lost the master. */
     public boolean hasQuorumFor(HostPort master) {
-        long reaching = round.value().stream()
+        long withoutLoss = round.value().stream()
                 .filter(report -> !report.unreachable().contains(master))
                 .count();
-        return hasLeader() || 2 * reaching > voters;
+        return hasLeader() || 2 * withoutLoss > voters;
     }
 
     /**
-     * @param dataCentre null if it is not declared
+     * The ids of the nodes that could fence a master in this data centre.
+     *
+     * @param dataCentre null if it is not declared, so that any node may be there
      */
-    public boolean hasNodeIn(@Nullable String dataCentre) {
-        return round.value().stream().anyMatch(report -> report.dataCentre().equals(dataCentre));
+    public Set<String> nodesIn(@Nullable String dataCentre) {
+        return withLogin()
+                .filter(report -> dataCentre == null || report.dataCentre().equals(dataCentre))
+                .map(Report::node)
+                .collect(Collectors.toSet());
+    }
+
+    private Stream<Report> withLogin() {
+        return round.value().stream().filter(report -> report.kinds().contains(Monitoring.Kind.MYSQL));
     }
 
     /** The servers that none of these nodes reaches. */
     public Set<HostPort> unreachable() {
-        Set<HostPort> servers = new HashSet<>(
-                round.value().isEmpty() ? Set.of() : round.value().get(0).unreachable());
-        round.value().forEach(report -> servers.retainAll(report.unreachable()));
-        return servers;
+        return withLogin()
+                .map(Report::unreachable)
+                .reduce((some, others) -> some.stream().filter(others::contains).collect(Collectors.toSet()))
+                .orElse(Set.of());
     }
 }

@@ -17,7 +17,8 @@ import java.util.Set;
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
  * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on it
  * @param unreachable the servers that did not respond to its last probe
- * @param isLeader whether it leads the group
+ * @param node its id
+ * @param followers if it leads the group, the ids of the voters that responded to its last round; otherwise empty
  * @param dataCentre its {@code node.data-centre}
  */
 public record Report(
@@ -29,7 +30,8 @@ public record Report(
         Map<String, MasterEvidence> deadMasters,
         boolean hasPreFailoverHook,
         Set<HostPort> unreachable,
-        boolean isLeader,
+        String node,
+        Set<String> followers,
         String dataCentre) {
 
     /** Adds the time that the request has taken to every age. */
@@ -51,7 +53,8 @@ public record Report(
                 evidence,
                 hasPreFailoverHook,
                 unreachable,
-                isLeader,
+                node,
+                followers,
                 dataCentre);
     }
 }

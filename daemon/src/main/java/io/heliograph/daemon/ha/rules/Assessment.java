@@ -82,7 +82,7 @@ public record Assessment(
      * Whether the master is read-only because it has restarted or was self-fenced, and may be made writable again. That replaces no server, so that maintenance and the
      * cooldown do not prevent it; a pause does.
      */
-    public boolean mayReopenMaster(boolean isSelfFenced) {
+    public boolean mayRepromoteMaster(boolean isSelfFenced) {
         ProbeResult master = at(master());
         boolean hasRestarted = Replicas.known(cluster, master())
                 .filter(known -> !known.run().isEmpty()
@@ -312,29 +312,32 @@ public record Assessment(
                 .findFirst();
     }
 
+    private boolean hasLocalNode() {
+        return Isolation.dataCentreOfMaster(cluster) != null
+                && !isolation.lastKnown().nodes().isEmpty();
+    }
+
     private boolean canBeFenced() {
         // without declared data centres, a node that has vanished together with the master is taken to be beside it
-        return hasHook
-                || isolation.isRefusing()
-                || isolation.before().hasLocalNode()
-                || (isolation.isWithNode() && Isolation.dataCentreOfMaster(cluster) == null);
+        return hasHook || isolation.isRefusing() || hasLocalNode() || isolation.hasNodeVanished();
     }
 
     /** A node that is cut off with the master does not learn that a pause or maintenance has ended, or that a replica is back. */
     private Optional<Blocker> confirmSelfFencing() {
-        boolean isWatched = isolation.before().replicas().stream()
+        boolean holdsLease = isolation.lastKnown().replicas().stream()
                 .anyMatch(server -> at(server).isReachable());
         return hasHook
                         || isolation.isRefusing()
-                        || !isolation.isWithNode()
-                        || isWatched
+                        || !isolation.hasNodeVanished()
+                        || holdsLease
                         || !cluster.policy().isAutomatic()
                 ? Optional.empty()
                 : Optional.of(new Blocker(
                         Blocker.Kind.UNFENCED,
                         master(),
-                        master() + " may still accept writes: it was cut off together with a node during a pause or"
-                                + " maintenance, or while these replicas were down, so that the node does not demote it. Fence it first",
+                        master()
+                                + " may still accept writes: the node that was cut off with it does not self-fence, because of a pause,"
+                                + " maintenance, or replicas that were down. Fence " + master() + " first",
                         Replicas.force(cluster)));
     }
 
@@ -407,12 +410,12 @@ public record Assessment(
     private List<String> fencingWarnings() {
         List<String> warnings = new ArrayList<>();
         String dataCentre = Isolation.dataCentreOfMaster(cluster);
-        if (!hasHook && !isolation.before().hasLocalNode()) {
+        if (!hasHook && !hasLocalNode()) {
             warnings.add(
                     dataCentre == null
                             ? "nothing is known to fence an isolated master, whose writes would be lost: declare the data centre of "
                                     + master() + ", in which a node must run, or set hooks.pre-failover"
-                            : "nothing can fence an isolated master, whose writes would be lost: no node with node.data-centre "
+                            : "nothing can fence an isolated master, whose writes would be lost: no node with a login and node.data-centre "
                                     + dataCentre + " responds, and hooks.pre-failover is not set");
         }
         // the replicas can lack the master's last sample

@@ -33,7 +33,7 @@ public final class Attempt {
     final Streak oldMasterQuiet = new Streak();
     /** No store names the old master, and no node that reaches it finds it writable. */
     final Streak fencedByPeers = new Streak();
-    /** The peers have been asked to fence the old master. */
+    /** The peers have not finished fencing the old master. */
     final Streak fencingThroughPeers = new Streak();
     /** No reachable replica receives from the old master. */
     final Streak receiversStopped = new Streak();
@@ -63,6 +63,9 @@ public final class Attempt {
     String rollbackCause = "";
     /** What the peers have not fenced yet; empty for nothing. */
     String pendingFence = "";
+    /** When they last responded; null for never. */
+    @Nullable
+    Moment peersRespondedAt;
 
     @Nullable
     HostPort beingFenced;
@@ -170,7 +173,8 @@ public final class Attempt {
 
     public void peersResponded(Sample<String> pending) {
         pendingFence = pending.value();
-        fencingThroughPeers.observe(pending, true);
+        peersRespondedAt = pending.received();
+        fencingThroughPeers.observe(pending, !pendingFence.isEmpty());
         fencedByPeers.observe(pending, pendingFence.isEmpty());
     }
 

@@ -66,7 +66,7 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
     }
 
     public static String selfFencingCause(HostPort unconfirmed) {
-        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from it";
+        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
     }
 
     /** For a cluster with a running reparent. */

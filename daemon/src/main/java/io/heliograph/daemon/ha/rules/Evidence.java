@@ -29,7 +29,7 @@ public final class Evidence {
     /** Positions that are closer together are thinned out. */
     private static final Duration RESOLUTION = Duration.ofMillis(900);
     /** A replica was down before the master if the master responded this long after the replica first did not. */
-    private static final Duration DOWN_BEFORE = Duration.ofSeconds(2);
+    private static final Duration DOWN_BEFORE_MASTER = Duration.ofSeconds(2);
     /** Time for a commit to show in the master's GTID set after its ACK was sent. */
     private static final Duration COMMIT_DELAY = Duration.ofMillis(200);
     /** Automatic failover is suspended when the master's commits have not waited for enough ACKs for this long. */
@@ -182,7 +182,7 @@ public final class Evidence {
                 silent == null ? 0 : now.since(silent).toMillis(),
                 unreachableSince.entrySet().stream()
                         .filter(each -> lastAlive != null
-                                && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE)))
+                                && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
                         .map(Map.Entry::getKey)
                         .toList(),
                 selfFencing);

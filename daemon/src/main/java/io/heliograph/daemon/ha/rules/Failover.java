@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -82,7 +83,8 @@ final class Failover {
                 this::drainCandidate,
                 this::fenceIsolatedMaster,
                 this::awaitSelfFencing,
-                this::runPrePromoteHook,
+                () -> Stream.concat(runPrePromoteHook().stream(), repeatFenceThroughPeers().stream())
+                        .toList(),
                 this::publishCandidate);
     }
 
@@ -277,9 +279,21 @@ final class Failover {
     /** With asynchronous replication, applications may still reach a master that the leader cannot. */
     private List<Action> fenceIsolatedMaster() {
         Attempt attempt = round.attempt();
-        boolean isOver = attempt.fencedByPeers.heldFor(PROXY_DRAIN_TIME)
-                || (!attempt.pendingFence.isEmpty() && attempt.fencingThroughPeers.heldFor(FENCING_TIMEOUT));
-        return !isAutomatic() || !mayLoseData() || isOver ? List.of() : List.of(new Action.FenceThroughPeers());
+        boolean isOver =
+                attempt.fencedByPeers.heldFor(PROXY_DRAIN_TIME) || attempt.fencingThroughPeers.heldFor(FENCING_TIMEOUT);
+        return needsPeersToFence() && !isOver ? List.of(new Action.FenceThroughPeers()) : List.of();
+    }
+
+    /** A node with a quorum does not self-fence, and can reach the master again during the wait or a hook. */
+    private List<Action> repeatFenceThroughPeers() {
+        Moment asked = round.attempt().peersRespondedAt;
+        boolean isRecent = asked != null
+                && asked.plus(PROXY_DRAIN_TIME).isAfter(round.sample().sent());
+        return needsPeersToFence() && !isRecent ? List.of(new Action.FenceThroughPeers()) : List.of();
+    }
+
+    private boolean needsPeersToFence() {
+        return isAutomatic() ? mayLoseData() : SelfFence.appliesTo(cluster) && !round.isReachable(master);
     }
 
     /** Gives a node that is cut off together with the master the time to demote it; see {@link SelfFence}. */
@@ -293,7 +307,7 @@ final class Failover {
                         || round.isReachable(master)
                         || attempt.hooks().hasPreFailoverSucceeded(reparent)
                 ? List.of()
-                : Round.await(master, "may be isolated, and a node beside it needs a moment to demote it", "");
+                : Round.await(master, "may be isolated; waiting for self-fencing", "");
     }
 
     /** Without the hook, a master that has returned writable, but lacks transactions, is fenced only after the publication. */

@@ -71,7 +71,7 @@ public final class Hooks {
     }
 
     /**
-     * Returns nothing once the old master may be demoted.
+     * Returns an empty list once the old master may be demoted.
      *
      * @param candidate provisional; null if there is none yet
      */
@@ -83,7 +83,7 @@ public final class Hooks {
                 : List.of();
     }
 
-    /** Returns nothing once this candidate may be published. */
+    /** Returns an empty list once this candidate may be published. */
     List<Action> prePromote(Round round, HostPort candidate) {
         Action.RunHook run = new Action.RunHook(Hook.PRE_PROMOTE, candidate);
         // a run for another candidate undoes the earlier ones
@@ -91,7 +91,7 @@ public final class Hooks {
         return isConfigured(Hook.PRE_PROMOTE) ? await(round, run) : List.of();
     }
 
-    /** Returns nothing once the hook has ended, however it did. */
+    /** Returns an empty list once the hook has ended, however it did. */
     List<Action> postPromote(Reparent reparent) {
         Hook hook = Hook.POST_PROMOTE;
         return isConfigured(hook) && !results.containsKey(hook) && !isInTimeline(reparent, hook.text())
@@ -117,7 +117,7 @@ public final class Hooks {
                     run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, null, name + " is running", command)));
         }
         String problem = name + " failed: " + result.failure;
-        // the operator's choice stays, and so does a candidate that has everything
+        // the command names the candidate, unless it is provisional
         boolean isChosen = !isVeto || !reparent.to().equals(reparent.from());
         String target = alias + (isChosen ? " --candidate " + run.newMaster() : "");
         if (!reparent.isFailover()) {

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the majority knows about whether an unreachable master is dead or only isolated, and whether a {@link SelfFence} demotes it.
  *
- * @param before self-fencing as of the master's last sign of life
- * @param isWithNode whether a node has vanished together with the master, and may be on its side of a partition
+ * @param lastKnown self-fencing as of the master's last sign of life
+ * @param hasNodeVanished whether a node that may be beside the master has vanished together with it
  * @param isRefusing whether the master's port refuses connections, which proves that it accepts no writes
  */
-public record Isolation(MasterEvidence.SelfFencing before, boolean isWithNode, boolean isRefusing) {
+public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVanished, boolean isRefusing) {
 
     /** {@link SelfFence#TIMEOUT}, and a margin for a slow statement and for the drift of the monotonic clocks. */
     public static final Duration PROMOTION_DELAY = SelfFence.TIMEOUT.plusMillis(500);
@@ -31,12 +31,12 @@ public record Isolation(MasterEvidence.SelfFencing before, boolean isWithNode, b
      */
     public static Isolation of(
             RegisteredCluster cluster, List<MasterEvidence> evidence, @Nullable NodeContact contact) {
-        MasterEvidence.SelfFencing before = evidence.stream()
+        MasterEvidence.SelfFencing lastKnown = evidence.stream()
                 .min(Comparator.comparingLong(MasterEvidence::aliveMillis))
                 .orElseThrow()
                 .selfFencing();
         if (contact == null) {
-            return new Isolation(before, false, false);
+            return new Isolation(lastKnown, false, false);
         }
         String dataCentre = dataCentreOfMaster(cluster);
         List<Report> refused = contact.round().value().stream()
@@ -45,7 +45,7 @@ public record Isolation(MasterEvidence.SelfFencing before, boolean isWithNode, b
         // a firewall between two data centres can reject connections, too
         boolean isRefusing = refused.size() == contact.voters()
                 || refused.stream().anyMatch(report -> report.dataCentre().equals(dataCentre));
-        return new Isolation(before, contact.nodes() < before.nodes() && !contact.hasNodeIn(dataCentre), isRefusing);
+        return new Isolation(lastKnown, !contact.nodes().containsAll(lastKnown.nodes()), isRefusing);
     }
 
     private static boolean isRefusing(RegisteredCluster cluster, Report report) {
@@ -66,6 +66,6 @@ public record Isolation(MasterEvidence.SelfFencing before, boolean isWithNode, b
 
     /** For how long the master may have accepted writes after the majority lost it. */
     public long unfencedMillis() {
-        return isWithNode ? SelfFence.TIMEOUT.toMillis() : 0;
+        return hasNodeVanished ? SelfFence.TIMEOUT.toMillis() : 0;
     }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -28,7 +29,7 @@ public final class SelfFence {
     /** A node demotes the master within this time of its last quorum or confirmation. */
     public static final Duration TIMEOUT = Duration.ofSeconds(3);
     /** A replica that is down or stopped for this long while the node has a quorum is not promotable. */
-    private static final Duration DOWN_BEFORE = Duration.ofSeconds(5);
+    private static final Duration DOWN_BEFORE_QUORUM_LOSS = Duration.ofSeconds(5);
 
     /** The rest of {@link #TIMEOUT} is for the next round and the statement. */
     private static final Duration LEASE = Duration.ofMillis(2_300);
@@ -46,6 +47,14 @@ public final class SelfFence {
     /** When the first probe after each replica's last confirmation was sent. It has failed, or is in flight. */
     private final Map<HostPort, Moment> doubted = new HashMap<>();
 
+    /** The last new position of each replica's receiver. */
+    private final Map<HostPort, Progress> progress = new HashMap<>();
+
+    /**
+     * @param masterGtids the master's GTID set when the position was first seen
+     */
+    private record Progress(String received, GtidSet masterGtids) {}
+
     private Moment notBefore;
 
     /**
@@ -58,7 +67,9 @@ public final class SelfFence {
         notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : now;
         // a failover stops the receivers of promotable replicas
         if (lastQuorum != null && !cluster.isDemoting()) {
-            long millis = now.since(lastQuorum.round().sent()).plus(DOWN_BEFORE).toMillis();
+            long millis = now.since(lastQuorum.round().sent())
+                    .plus(DOWN_BEFORE_QUORUM_LOSS)
+                    .toMillis();
             Set<HostPort> unreachable = lastQuorum.unreachable();
             view.forEach((server, at) -> {
                 boolean isDown = at.isReachable() ? !Replicas.isReceiverStarted(at) : unreachable.contains(server);
@@ -97,7 +108,7 @@ public final class SelfFence {
      *
      * @param view this node's last probe results
      */
-    public static List<HostPort> watched(List<HostPort> promotable, Map<HostPort, ProbeResult> view) {
+    public static List<HostPort> leaseReplicas(List<HostPort> promotable, Map<HostPort, ProbeResult> view) {
         return promotable.stream()
                 .filter(server -> Replicas.isReceiverStarted(view.getOrDefault(server, ProbeResult.NOT_PROBED)))
                 .toList();
@@ -120,8 +131,14 @@ public final class SelfFence {
             boolean isLocal,
             Moment now) {
         withoutQuorum.observe(round, true);
+        GtidSet masterGtids =
+                view.getOrDefault(master, ProbeResult.NOT_PROBED).server().position();
         view.forEach((server, at) -> {
-            if (at.isAlias() || master.equals(Replicas.topOf(server, view))) {
+            progress.merge(
+                    server,
+                    new Progress(at.server().received(), masterGtids),
+                    (old, next) -> old.received().equals(next.received()) ? old : next);
+            if (receives(server, master, view)) {
                 ignored.remove(server);
                 doubted.compute(server, (unused, before) -> pendingSince.apply(server));
                 confirmed.put(server, now.plus(Duration.ofMillis(-at.ageMillis())));
@@ -131,10 +148,7 @@ public final class SelfFence {
                 doubted.putIfAbsent(server, now.plus(Duration.ofMillis(-at.ageMillis())));
             }
         });
-        boolean reachesMaster =
-                view.getOrDefault(master, ProbeResult.NOT_PROBED).isReachable()
-                        && !isOlder(pendingSince.apply(master), RESPONSE_TIME, round);
-        if (!reachesMaster && !isLocal) {
+        if (!isLocal && view.getOrDefault(master, ProbeResult.NOT_PROBED).state() == ProbeResult.State.UNREACHABLE) {
             notBefore = now.plus(RECONNECT_TIME);
         }
         if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(RESPONSE_TIME)) {
@@ -145,6 +159,23 @@ public final class SelfFence {
                         && (!confirmed.containsKey(server) || isOlder(confirmed.get(server), LEASE, round))
                         && isOlder(doubted.get(server), RESPONSE_TIME, round))
                 .findFirst();
+    }
+
+    /** Whether the last probe of each of these replicas has confirmed it. */
+    public boolean isConfirmed(List<HostPort> promotable, HostPort master, Map<HostPort, ProbeResult> view) {
+        return promotable.stream().allMatch(server -> ignored.contains(server) || receives(server, master, view));
+    }
+
+    private boolean receives(HostPort server, HostPort master, Map<HostPort, ProbeResult> view) {
+        ProbeResult replica = view.getOrDefault(server, ProbeResult.NOT_PROBED);
+        GtidSet masterGtids =
+                view.getOrDefault(master, ProbeResult.NOT_PROBED).server().position();
+        // a replica that is cut off reports a connection until its net timeout
+        boolean isStalled = master.equals(replica.source())
+                && progress.containsKey(server)
+                && !progress.get(server).masterGtids().contains(masterGtids)
+                && !replica.server().retrieved().contains(masterGtids);
+        return replica.isAlias() || (master.equals(Replicas.topOf(server, view)) && !isStalled);
     }
 
     private static boolean isOlder(@Nullable Moment moment, Duration age, Sample<?> evidence) {

@@ -101,6 +101,7 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.replicaInterval(),
                         settings.blankAfter(),
                         settings.hooks().keySet(),
+                        log.status().self(),
                         settings.dataCentre(),
                         this::isSameHost));
         this.loop = new EventLoop(controller::step, this::perform, this::leadership);

@@ -125,7 +125,8 @@ class MonitorTest {
                 Map.of(),
                 false,
                 Set.of(),
-                false,
+                "dc1",
+                Set.of(),
                 "dc1");
     }
 

@@ -333,7 +333,8 @@ class ProbeSchedulerTest {
                         Map.of(),
                         false,
                         Set.of(),
-                        false,
+                        "dc1",
+                        Set.of(),
                         "dc1")));
         runFor(2);
         assertThat(report().changed()).isEmpty();

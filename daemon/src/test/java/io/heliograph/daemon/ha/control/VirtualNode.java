@@ -63,8 +63,13 @@ final class VirtualNode {
 
     VirtualNode(Duration blankAfter, Monitoring.Kind... logins) {
         settings = new Controller.Settings(
-                Set.of(logins), Duration.ofSeconds(5), blankAfter, Set.of(), "dc1", (server, host) -> server.host()
-                        .equals(host));
+                Set.of(logins),
+                Duration.ofSeconds(5),
+                blankAfter,
+                Set.of(),
+                "dc1",
+                "dc1",
+                (server, host) -> server.host().equals(host));
         controller = new Controller(machine::state, settings);
         step(leadership);
     }

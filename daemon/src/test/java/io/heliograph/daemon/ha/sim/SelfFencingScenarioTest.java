@@ -87,6 +87,8 @@ class SelfFencingScenarioTest extends Scenario {
     @Test
     void when_a_node_confirms_the_replicas_until_they_disconnect_then_the_majority_waits_from_then_on() {
         start(cluster(), 1);
+        sim.applications.isIdle = true;
+        sim.run(500);
         separateLocalNode();
         cutMasterFromMajority();
         // they report a connection until their net timeout
@@ -125,6 +127,66 @@ class SelfFencingScenarioTest extends Scenario {
         heliograph("failover orders --force");
 
         expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_the_leader_cannot_query_the_local_node_then_that_node_has_no_quorum() {
+        start(cluster(), 1);
+        local.dropsInboundQueries = true;
+
+        cutMasterFromMajority();
+
+        expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_the_operator_forces_a_failover_then_a_node_with_a_quorum_fences_the_master() {
+        start(cluster(), 1);
+        cutMasterFromMajority();
+        sim.run(8_000);
+
+        heliograph("failover orders --force");
+
+        expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_a_node_reaches_the_master_again_during_a_slow_hook_then_it_fences_the_master() {
+        start(cluster().hook(Hook.PRE_PROMOTE, SimHooks.Behaviour.SLOW), 1);
+        cutMasterFromMajority();
+        Runnable reconnect = sim.network.cut(0, Network.host(db1));
+        sim.run(12_000);
+        assertThat(sim.cluster().isDemoting()).isTrue();
+
+        reconnect.run();
+
+        expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_the_local_node_has_no_login_then_readiness_warns() {
+        Setup setup = cluster();
+        setup.nodeWithoutLogin = 0;
+        start(setup);
+        sim.log.elect(sim.nodes.get(1));
+        sim.run(10_000);
+
+        assertThat(ready().warnings()).singleElement().asString().contains("nothing can fence");
+    }
+
+    @Test
+    void when_two_nodes_are_without_a_quorum_then_both_accept_the_operators_override() {
+        start(cluster(), 1);
+        sim.nodes.get(2).kill();
+        sim.network.cut(0, 1);
+        sim.network.cut(0, Network.host(db2));
+        sim.expect("db1 is demoted", 5_000, () -> !db1.isWritable());
+        db2.powerOff();
+        sim.run(5_000);
+
+        db1.setWritable();
+
+        expectWritable(30_000);
     }
 
     @Test
@@ -224,6 +286,18 @@ class SelfFencingScenarioTest extends Scenario {
         expectWritable(15_000);
         local.restart();
         expectWritable(30_000);
+    }
+
+    @Test
+    void when_a_receiver_lags_or_the_master_is_idle_then_the_replica_is_confirmed() {
+        start(cluster(), 1);
+        db2.setReceiveLag(1_000);
+        killOtherNodes();
+        expectWritable(10_000);
+
+        sim.applications.isIdle = true;
+
+        expectWritable(10_000);
     }
 
     @Test

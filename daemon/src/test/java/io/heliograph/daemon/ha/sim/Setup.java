@@ -32,6 +32,8 @@ final class Setup {
     boolean hasEvents;
     /** Whether each node knows its data centre. */
     boolean hasDeclaredNodes = true;
+    /** The index of a node without a MySQL login; -1 for none. */
+    int nodeWithoutLogin = -1;
 
     boolean truncatesOnRestart;
     Duration replicaInterval = Duration.ofSeconds(1);

@@ -51,6 +51,9 @@ final class SimNode {
     /** While set, the store of its data centre accepts no writes. */
     boolean isStoreDown;
 
+    /** While set, it gets responses from the other nodes, but none of their queries. */
+    boolean dropsInboundQueries;
+
     SimNode(Simulation sim, int index) {
         this.sim = sim;
         this.index = index;
@@ -163,10 +166,11 @@ final class SimNode {
         private final Controller controller = new Controller(
                 machine::state,
                 new Controller.Settings(
-                        Set.of(Monitoring.Kind.MYSQL),
+                        sim.setup.nodeWithoutLogin == index ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,
                         sim.setup.hooksOn(index),
+                        SimNode.this.toString(),
                         sim.setup.hasDeclaredNodes ? "dc" + index : "elsewhere",
                         (server, name) -> server.host().equals(name)));
         private final SimConnections connections = new SimConnections(sim, SimNode.this, this);
@@ -327,7 +331,7 @@ final class SimNode {
                 connections.disconnect(sim.servers.get(disconnect.server()));
             } else if (effect instanceof Effect.KillHook) {
                 sim.hooks.kill(this);
-            } else if (!(effect instanceof Effect.Log)) {
+            } else if (!(effect instanceof Effect.Log || effect instanceof Effect.TransferLeadership)) {
                 throw new AssertionError("unexpected " + effect);
             }
         }
@@ -409,7 +413,9 @@ final class SimNode {
                 };
                 sim.await(
                         sim.latency(),
-                        () -> sim.network.isConnected(index, peer.index) && !peer.process.isFrozen,
+                        () -> sim.network.isConnected(index, peer.index)
+                                && !peer.process.isFrozen
+                                && (peer == SimNode.this || !peer.dropsInboundQueries),
                         sim.now() + timeoutMillis,
                         () -> {
                             boolean isUp = peer.isRunning();

@@ -41,7 +41,8 @@ final class Wire {
                 evidence,
                 report.hasPreFailoverHook(),
                 report.unreachable(),
-                report.isLeader(),
+                report.node(),
+                report.followers(),
                 report.dataCentre());
     }
 

@@ -414,7 +414,7 @@ final class ClusterController {
         Duration untilReplicasNoticed =
                 silent.minus(context.moment().since(dead.since().orElseThrow()));
         // replicas that lose the master much later than the nodes may only be reconnecting
-        boolean isOneFailure = untilReplicasNoticed.getSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
+        boolean isOneFailure = untilReplicasNoticed.toSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
         return dead.heldFor(failoverDelay(cluster))
                 || (isOneFailure && silent.compareTo(failoverDelay(cluster).plus(PROBE_TIMEOUT)) >= 0);
     }

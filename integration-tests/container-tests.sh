@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests of the store adapters against servers in containers.
+# Runs the tests of the store adapters, and the operation contract on MySQL, against servers in containers.
 #
 #   integration-tests/with-docker.sh integration-tests/container-tests.sh [--pull] [arguments for Maven]
 #
@@ -19,15 +19,16 @@ declare -a images=()
 if [ "${1:-}" = --pull ]; then
   shift
 else
-  "$here/server-images.sh" consul zookeeper mariadb postgresql
+  "$here/server-images.sh" consul zookeeper mariadb mysql postgresql
+  images+=(-Dheliograph.image.mysql-8.4=heliograph-test-mysql)
   for name in consul zookeeper mariadb postgresql; do
     images+=("-Dheliograph.image.$name=heliograph-test-$name")
   done
 fi
 cd "$here/.."
-# These tests start no daemon, so the distribution is not built. MySQL has no image here.
+# These tests start no daemon, so the distribution is not built. Of MySQL, only 8.4 is tested.
 mvn -B -ntp -q -P '!lint' test-compile failsafe:integration-test failsafe:verify -pl integration-tests -am \
   -Dheliograph.servers=containers ${images[@]+"${images[@]}"} \
-  -Dit.test='stores/*StoreIT,!MySqlStoreIT,ServersIT' \
+  -Dit.test='stores/*StoreIT,!MySqlStoreIT,ServersIT,MySql84OperationsIT' \
   -DforkCount=2 -Dmaven.test.redirectTestOutputToFile -Dfailsafe.failIfNoSpecifiedTests=false "$@"
 echo "container tests: passed"

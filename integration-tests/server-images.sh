@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds images of servers that are installed on this machine, without a registry: heliograph-test-NAME for each NAME.
 #
-#   integration-tests/server-images.sh consul|zookeeper|mariadb|postgresql|haproxy...
+#   integration-tests/server-images.sh consul|zookeeper|mariadb|mysql|postgresql|haproxy...
 #
 # They understand the variables of the official images that the tests use. Needs a Docker engine.
 set -euo pipefail
@@ -87,6 +87,13 @@ SERVE
   copy "$work/mariadb" /bin/cat
   chmod +x "$work/mariadb/bin/serve"
   import mariadb -c 'ENTRYPOINT ["/bin/serve"]' -c 'ENV PATH=/bin:/usr/bin:/usr/sbin'
+}
+
+mysql_image() {
+  shell mysql
+  local home="$here/.servers/mysql-8.4"
+  copy "$work/mysql" "$home/bin/mysqld" "$home/lib/plugin"
+  import mysql -c "ENV PATH=/bin:$home/bin"
 }
 
 postgresql_image() {

@@ -1,6 +1,8 @@
 package io.heliograph.it.servers;
 
 import com.github.dockerjava.api.DockerClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +15,7 @@ import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.AbstractWaitStrategy;
 import org.testcontainers.containers.wait.strategy.WaitStrategy;
 import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.utility.MountableFile;
 
 /** A server in a container. It keeps its loopback port when it is restarted. */
 final class ContainerHost implements ServerHost {
@@ -34,15 +37,38 @@ final class ContainerHost implements ServerHost {
      * @param server the name for "skipped: needs …", and in {@code -Dheliograph.image.<server>}, which names another image
      */
     ContainerHost(String server, String image, int port, int containerPort, Map<String, String> environment) {
+        this(server, image);
+        container.withEnv(environment).withExposedPorts(containerPort);
+        container.setPortBindings(List.of("127.0.0.1:" + port + ":" + containerPort));
+    }
+
+    private ContainerHost(String server, String image) {
         if (!engineRuns()) {
             throw ServerBinaries.missing(server);
         }
         container = new GenericContainer<>(
                         DockerImageName.parse(System.getProperty("heliograph.image." + server, image)))
-                .withEnv(environment)
-                .withExposedPorts(containerPort)
                 .waitingFor(NO_WAIT);
-        container.setPortBindings(List.of("127.0.0.1:" + port + ":" + containerPort));
+    }
+
+    /**
+     * Prepares a container in this machine's network, so that replicas reach their sources at the addresses that the tests use.
+     *
+     * @param script for {@code sh}, instead of the image's entry point
+     * @param options its arguments; the file that an {@code --option=FILE} names is copied into the container
+     */
+    static ContainerHost inHostNetwork(String server, String image, String script, List<String> options) {
+        ContainerHost host = new ContainerHost(server, image);
+        host.container
+                .withNetworkMode("host")
+                .withCreateContainerCmdModifier(create -> create.withEntrypoint("/bin/sh", "-c", script, server))
+                .withCommand(options.toArray(String[]::new));
+        options.stream()
+                .map(option -> Path.of(option.substring(option.indexOf('=') + 1)))
+                .filter(file -> file.isAbsolute() && Files.isRegularFile(file))
+                .forEach(file ->
+                        host.container.withCopyFileToContainer(MountableFile.forHostPath(file, 0644), file.toString()));
+        return host;
     }
 
     ContainerHost withCommand(String... command) {

@@ -49,13 +49,15 @@ public final class MySqlServer extends RealServer {
         }
     }
 
-    private final ProcessHost process;
+    private static final List<String> SMALL = List.of("--innodb-redo-log-capacity=8M", "--innodb-buffer-pool-size=16M");
+
+    private final ServerHost host;
     private final String address;
     private final int port;
 
-    private MySqlServer(ProcessHost host, String address, int port) {
+    private MySqlServer(ServerHost host, String address, int port) {
         super("mysql", host);
-        this.process = host;
+        this.host = host;
         this.address = address;
         this.port = port;
     }
@@ -80,7 +82,8 @@ public final class MySqlServer extends RealServer {
     }
 
     /**
-     * Starts a server and waits until its database accepts writes. Skips the test if MySQL is not installed.
+     * Starts a server and waits until its database accepts writes. If MySQL is not installed, it runs in a container; without a container
+     * engine, the test is skipped.
      *
      * @param options more options of {@code mysqld}
      */
@@ -96,34 +99,51 @@ public final class MySqlServer extends RealServer {
     public static MySqlServer startAt(
             Release release, List<String> commandPrefix, String address, int port, String... options) {
         TestDirectory directory = TestDirectory.create("mysql");
+        List<String> common = new ArrayList<>(SMALL);
+        common.addAll(List.of(
+                "--init-file=" + Databases.writeInitFile(directory.path(), "set sql_log_bin = 0;\n"),
+                "--bind-address=" + address,
+                "--port=" + port,
+                "--mysqlx=OFF",
+                "--innodb-flush-log-at-trx-commit=2",
+                "--sync-binlog=0",
+                "--gtid-mode=ON",
+                "--enforce-gtid-consistency=ON"));
+        common.addAll(List.of(options));
+        ServerHost host = ServerBinaries.mysqld(release).isEmpty() && commandPrefix.isEmpty()
+                ? container(release, common)
+                : process(release, commandPrefix, directory, common);
+        MySqlServer server = new MySqlServer(host, address, port);
+        server.startAndWait();
+        return server;
+    }
+
+    private static ServerHost process(
+            Release release, List<String> commandPrefix, TestDirectory directory, List<String> options) {
         Path data = directory.path().resolve("data");
         List<String> command = new ArrayList<>(List.of(binary(release)));
         if ("root".equals(System.getProperty("user.name"))) {
             command.add("--user=root");
         }
-        command.add("--innodb-redo-log-capacity=8M");
-        command.add("--innodb-buffer-pool-size=16M");
         List<String> install = new ArrayList<>(command);
+        install.addAll(SMALL);
         install.add("--initialize-insecure");
         Databases.install("mysql-" + release.series(), install, data);
         command.addAll(List.of(
                 "--datadir=" + data,
                 "--tmpdir=" + directory.path(),
-                "--init-file=" + Databases.writeInitFile(directory.path(), "set sql_log_bin = 0;\n"),
-                "--bind-address=" + address,
-                "--port=" + port,
-                "--mysqlx=OFF",
                 "--socket=" + directory.path().resolve("s"),
-                "--pid-file=" + directory.path().resolve("pid"),
-                "--innodb-flush-log-at-trx-commit=2",
-                "--sync-binlog=0",
-                "--gtid-mode=ON",
-                "--enforce-gtid-consistency=ON"));
-        command.addAll(List.of(options));
+                "--pid-file=" + directory.path().resolve("pid")));
+        command.addAll(options);
         command.addAll(0, commandPrefix);
-        MySqlServer server = new MySqlServer(new ProcessHost(directory, command), address, port);
-        server.startAndWait();
-        return server;
+        return new ProcessHost(directory, command);
+    }
+
+    private static ServerHost container(Release release, List<String> options) {
+        String mysqld = "mysqld --no-defaults --user=root --datadir=/tmp/data --secure-file-priv=NULL ";
+        String script = "[ -d /tmp/data ] || " + mysqld + String.join(" ", SMALL) + " --initialize-insecure; exec "
+                + mysqld + "--socket=/tmp/s --pid-file=/tmp/pid \"$@\"";
+        return ContainerHost.inHostNetwork("mysql-" + release.series(), "mysql:" + release.series(), script, options);
     }
 
     private static String binary(Release release) {
@@ -138,6 +158,9 @@ public final class MySqlServer extends RealServer {
      * @param options replacements for options of its command line
      */
     public void upgrade(Release from, Release to, Map<String, String> options) {
+        if (!(host instanceof ProcessHost process)) {
+            throw ServerBinaries.missing("mysql " + from.series());
+        }
         process.terminate();
         process.replaceInCommand(Map.of(binary(from), binary(to)));
         process.replaceInCommand(options);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Assumptions;
 
 /**
  * Finds servers on this machine: by environment variable, then where {@code install-servers.sh} unpacks them, then on the
- * PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store, so that each runs in a
+ * PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store and no database, so that each runs in a
  * container.
  */
 final class ServerBinaries {
@@ -39,7 +39,11 @@ final class ServerBinaries {
 
     /** MySQL itself; {@code mysqld} can be a name of MariaDB. */
     static Optional<Path> mysqld(MySqlServer.Release release) {
-        return find(release == MySqlServer.Release.V9 ? "MYSQLD" : "MYSQLD_" + release, "mysqld-" + release.series());
+        return IN_CONTAINERS
+                ? Optional.empty()
+                : find(
+                        release == MySqlServer.Release.V9 ? "MYSQLD" : "MYSQLD_" + release,
+                        "mysqld-" + release.series());
     }
 
     static Optional<Path> mariadbInstallDb() {

@@ -501,7 +501,10 @@ final class Monitor {
         String detail = errant.isEmpty()
                 ? ""
                 : server + " has " + errant.size() + " transactions that " + master + " lacks: " + errant;
-        return view.rootOf(server).equals(master) && errant.isEmpty()
+        // a receiver that has lost the master says nothing about errant transactions
+        boolean hasRejoined = view.rootOf(server).equals(master)
+                || master.equals(view.get(server).source());
+        return hasRejoined && (errant.isEmpty() || !view.get(master).isReachable())
                 ? null
                 : new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server);
     }

@@ -524,14 +524,16 @@ final class Failover {
                     .subtract(round.at(server).errant())
                     .subtract(promoted.retrieved()));
         }
-        if (!lost.isEmpty()) {
-            parts.add(candidate + " lacks at least " + lost.size() + " transactions of " + master + ": " + lost
-                    + ". Save them before a server that has them is rebuilt");
-        }
         // only with automatic failover do the nodes check that the master's commits keep waiting for ACKs
         boolean isProven = !mayLoseData()
                 && reparent.semiSync().requiredAcks() > 0
                 && (isAutomatic() || (cluster.policy().isAutomatic() && areSemiSyncReplicasVerified()));
+        if (!lost.isEmpty()) {
+            parts.add(candidate + " lacks at least " + lost.size() + " transactions of " + master + ": " + lost
+                    + (isProven
+                            ? ". No application was told that they had committed"
+                            : ". Save them before a server that has them is rebuilt"));
+        }
         if (!isProven && !round.isReachable(master)) {
             long unfenced = round.loss().unfencedMillis();
             parts.add(round.loss()

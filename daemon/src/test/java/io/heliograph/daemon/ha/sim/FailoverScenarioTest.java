@@ -501,6 +501,23 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_rebuilt_master_stops_replicating_then_it_is_not_said_to_have_errant_transactions() {
+        start(Setup.asynchronous(MYSQL, 3));
+        Runnable heal = isolateMasterWithApplication();
+        sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
+        heal.run();
+        expectCompletion();
+        sim.operator.repairServers();
+        heliograph("acknowledge orders");
+        sim.expect("all is well", 20_000, () -> sim.status().condition() == Condition.NONE);
+
+        db1.stopReplication();
+
+        sim.expect("a condition", 10_000, () -> sim.status().condition() != Condition.NONE);
+        assertThat(sim.status().condition()).isEqualTo(Condition.REPLICATION_STOPPED);
+    }
+
+    @Test
     void when_the_old_master_returns_between_the_publication_and_the_promotion_then_it_is_fenced_first() {
         start(Setup.asynchronous(MYSQL, 3));
         db1.freeze();

@@ -767,7 +767,10 @@ public final class MySqlAdmin implements AutoCloseable {
         boolean hasDisabledSemiSync = false;
         try (ServerSession other = connect()) {
             completesWithin(settingReadOnly, READ_ONLY_LOCK_DELAY);
-            killClients(other, TIMEOUT);
+            // the clients of a server that stays writable would only reconnect
+            if (!settingReadOnly.isCompletedExceptionally()) {
+                killClients(other, TIMEOUT);
+            }
             if (!settingReadOnly.isDone() && last.isSemiSyncMaster()) {
                 killCommittingClients(other);
                 // if the statement has ended, it may have failed, and the server may still be writable

@@ -248,6 +248,10 @@ final class ClusterController {
 
     /** Assesses the cluster now, from this node's probes; empty until every server has been probed. */
     Optional<Readiness> readiness() {
+        if (context.hasLostMajority()) {
+            return Optional.of(new Readiness.Blocked(
+                    List.of(new Blocker(Blocker.Kind.NO_QUORUM, "this node reaches no majority of the nodes"))));
+        }
         return cluster().flatMap(cluster -> {
             Map<HostPort, ProbeResult> view = ownView(cluster);
             return view.keySet().containsAll(cluster.monitoring().orElseThrow().servers())

@@ -5,6 +5,7 @@ import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.fsm.ReplicatedState;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,6 +23,7 @@ import org.slf4j.event.Level;
 /** The step in progress, as the parts of the controller see it: its time, the state of the node, and the way to cause effects. */
 final class Context {
 
+    private static final Duration MAJORITY_GRACE = Duration.ofSeconds(1);
     private static final Duration FAILURE_LOG_INTERVAL = Duration.ofMinutes(1);
 
     /** A call that has not completed, and the cluster for which it was started. */
@@ -40,6 +42,7 @@ final class Context {
     private long lastId;
     private long leaderTerm;
     private int voters = 1;
+    private final Streak withoutMajority = new Streak();
     private @Nullable NodeContact contact;
     private @Nullable NodeContact contactWithLeader;
 
@@ -101,7 +104,13 @@ final class Context {
 
     void setContact(NodeContact latest) {
         contact = latest;
+        withoutMajority.observe(latest.round(), !latest.hasMajority());
         contactWithLeader = latest.hasLeader() ? latest : contactWithLeader;
+    }
+
+    /** A single late round does not count. */
+    boolean hasLostMajority() {
+        return withoutMajority.heldFor(MAJORITY_GRACE);
     }
 
     /** The last monitoring round; null before the first. */

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.Isolation;
 import io.heliograph.daemon.ha.rules.Replicas;
@@ -34,6 +35,8 @@ final class LocalFence {
     /** An older probe does not show that the master is still reachable. */
     private static final Duration MAX_PROBE_AGE = Duration.ofMillis(1_500);
 
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
     /**
      * A self-fence that this node has sent. It may have taken effect even if it failed.
      *
@@ -54,6 +57,8 @@ final class LocalFence {
     private @Nullable SelfFence selfFence;
 
     private boolean isDue;
+    /** Why the last fence failed, and when; null if it did not. */
+    private @Nullable Sample<String> failure;
 
     private @Nullable Demotion demotion;
     /** The process of the master that was seen read-only without a quorum; empty for none. */
@@ -103,6 +108,7 @@ final class LocalFence {
         Map<HostPort, ProbeResult> view = isInDoubt ? probes.report(alias) : Map.of();
         if (!isInDoubt) {
             selfFence = null;
+            failure = null;
         } else if (selfFence == null) {
             selfFence = new SelfFence(cluster, view, context.lastContactWithLeader(), context.moment());
         }
@@ -161,6 +167,9 @@ final class LocalFence {
 
     /** What this node shows after a self-fence, until it has a quorum. */
     Optional<Diagnosis> diagnosis(RegisteredCluster cluster) {
+        if (isDue && failure != null) {
+            return Optional.of(Diagnosis.selfFencingFailed(cluster, failure.value()));
+        }
         return Optional.ofNullable(demotion)
                 .filter(sent -> sent.hasSucceeded() && selfFence != null)
                 .map(sent -> Diagnosis.selfFenced(cluster, sent.unconfirmed()));
@@ -204,7 +213,9 @@ final class LocalFence {
      */
     private void fence(
             RegisteredCluster cluster, String cause, BooleanSupplier isStillDue, BiConsumer<String, Boolean> onEnd) {
-        if (isBusy || isExecuting.getAsBoolean()) {
+        if (isBusy
+                || isExecuting.getAsBoolean()
+                || (failure != null && context.isWithin(RETRY_INTERVAL, failure.received()))) {
             return;
         }
         isBusy = true;
@@ -226,6 +237,7 @@ final class LocalFence {
                                 ? "Master of " + alias + " fenced: " + master + " is read-only, because " + cause
                                 : "Cannot make " + master + " read-only: "
                                         + result.value().message());
+                failure = isFenced ? null : result.with(result.value().message());
                 onEnd.accept(status.run(), isFenced);
                 finish();
             });

@@ -52,6 +52,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         NO_CANDIDATE(false),
         INVALID_CANDIDATE(false),
         POSSIBLE_DATA_LOSS(true),
+        NO_QUORUM(false),
         PAUSED(false),
         COOLDOWN(false),
         SUSPENDED(false),

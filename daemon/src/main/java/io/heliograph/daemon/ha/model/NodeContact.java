@@ -23,9 +23,13 @@ public record NodeContact(Sample<List<Report>> round, int voters, String self) {
         return round.value().stream().map(Report::node).collect(Collectors.toSet());
     }
 
+    public boolean hasMajority() {
+        return 2 * round.value().size() > voters;
+    }
+
     /** Whether a majority responded, and the leader hears this node's reports, so that it considers no master dead that this node reaches. */
     public boolean hasLeader() {
-        return 2 * round.value().size() > voters
+        return hasMajority()
                 && round.value().stream().anyMatch(report -> report.followers().contains(self));
     }
 

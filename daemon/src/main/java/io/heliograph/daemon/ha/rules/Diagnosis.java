@@ -65,6 +65,19 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                 "");
     }
 
+    /** For a master that this node, which has no quorum, must demote, but cannot. */
+    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error) {
+        HostPort master = cluster.master().address();
+        return new Diagnosis(
+                new Verdict(
+                        null,
+                        Condition.STALE_WRITABLE_SERVER,
+                        master + " may have been replaced, and this node, which has no quorum, cannot demote it"),
+                master,
+                error,
+                Condition.SPLIT_BRAIN.command(cluster.alias(), master));
+    }
+
     public static String selfFencingCause(HostPort unconfirmed) {
         return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
     }

@@ -905,7 +905,7 @@ components:
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
-            split-brain, unfenced, waiting, other-data-centre, restarted]
+            split-brain, unfenced, no-quorum, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
         command: { $ref: "#/components/schemas/Command" }

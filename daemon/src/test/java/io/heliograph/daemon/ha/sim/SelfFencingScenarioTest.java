@@ -6,6 +6,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import java.time.Duration;
 import java.util.List;
@@ -423,6 +424,39 @@ class SelfFencingScenarioTest extends Scenario {
         db1.setWritable();
 
         expectWritable(30_000);
+    }
+
+    @Test
+    void when_the_demotion_fails_then_the_node_says_so_and_retries_every_second() {
+        start(cluster(), 1);
+        int[] statements = {0};
+        sim.interference = (server, statement) -> {
+            statements[0]++;
+            return Simulation.Interference.ERROR;
+        };
+        killOtherNodes();
+        db2.powerOff();
+
+        sim.run(10_000);
+
+        assertThat(statements[0]).isBetween(3, 10);
+        assertThat(local.status().condition()).isEqualTo(Condition.STALE_WRITABLE_SERVER);
+        assertThat(local.status().message()).contains("an injected error");
+        sim.interference = (server, statement) -> Simulation.Interference.NONE;
+        expectDemotion();
+    }
+
+    @Test
+    void when_a_node_has_no_quorum_then_it_does_not_show_ready() {
+        start(cluster(), 1);
+
+        killOtherNodes();
+        sim.run(4_000);
+
+        assertThat(local.status().readiness())
+                .isInstanceOfSatisfying(Readiness.Blocked.class, blocked -> assertThat(blocked.blockers())
+                        .extracting(Blocker::kind)
+                        .containsExactly(Blocker.Kind.NO_QUORUM));
     }
 
     // ---- other features

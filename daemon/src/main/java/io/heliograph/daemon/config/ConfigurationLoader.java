@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.Auth;
 import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
+import io.heliograph.daemon.config.Configuration.Hooks;
 import io.heliograph.daemon.config.Configuration.Http;
 import io.heliograph.daemon.config.Configuration.HttpTls;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
@@ -118,6 +119,7 @@ public final class ConfigurationLoader {
                 .check(
                         ReplicationLogin.class,
                         (login, at) -> check(new UserLogin(login.user(), login.passwordFile()), at))
+                .check(Hooks.class, this::check)
                 .check(Notifications.class, this::check)
                 .check(Layout.class, this::check)
                 .check(ClientTlsFiles.class, this::check)
@@ -284,14 +286,27 @@ public final class ConfigurationLoader {
         return login;
     }
 
+    private Hooks check(Hooks hooks, Section at) {
+        checkProgram(at, "pre-failover", hooks.preFailover());
+        checkProgram(at, "pre-promote", hooks.prePromote());
+        checkProgram(at, "post-promote", hooks.postPromote());
+        return hooks;
+    }
+
+    private static void checkProgram(Section at, String key, @Nullable Path program) {
+        if (program != null && !Files.isRegularFile(program)) {
+            at.problem(key, "cannot run " + program + ": there is no such file; install it, or correct the path");
+        } else if (program != null && !Files.isExecutable(program)) {
+            at.problem(key, "cannot run " + program + ": it is not executable for this user; run chmod +x on it");
+        }
+    }
+
     private Notifications check(Notifications receivers, Section at) {
         String url = receivers.url();
         if (url != null) {
             check(at, "url", () -> checkUrl(url));
         }
-        if (receivers.command() != null && !Files.isExecutable(receivers.command())) {
-            at.problem("command", "cannot run " + receivers.command());
-        }
+        checkProgram(at, "command", receivers.command());
         Path secret = receivers.secretFile();
         if (secret != null && !Files.isReadable(secret)) {
             at.problem("secret-file", "cannot read " + secret);

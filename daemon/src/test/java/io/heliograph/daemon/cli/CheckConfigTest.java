@@ -81,6 +81,23 @@ class CheckConfigTest {
     }
 
     @Test
+    void when_hooks_cannot_be_run_then_each_is_an_error_with_its_next_step() throws IOException {
+        Path plain = Files.createFile(directory.resolve("plain"));
+        Path folder = Files.createDirectory(directory.resolve("folder"));
+        Path file = write(10008, 3000, "hooks: { pre-failover: plain, pre-promote: folder, post-promote: missing }");
+
+        Run run = Run.of("check-config", "-f", file.toString());
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("hooks.pre-failover: cannot run " + plain, "chmod +x"),
+                        line -> assertThat(line)
+                                .contains("hooks.pre-promote: cannot run " + folder, "correct the path"),
+                        line -> assertThat(line).contains("hooks.post-promote: cannot run ", "correct the path"));
+    }
+
+    @Test
     void when_the_configuration_is_invalid_then_it_exits_with_2_and_a_line_per_problem() throws IOException {
         Path file = write(10008, 70000, "logg: { level: loud }\nlog: { level: loud }");
 

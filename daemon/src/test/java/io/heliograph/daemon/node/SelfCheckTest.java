@@ -99,6 +99,20 @@ class SelfCheckTest {
     }
 
     @Test
+    void when_a_hook_is_no_longer_executable_then_the_configuration_is_invalid_until_it_is_again() throws Exception {
+        Path hook = Files.createFile(directory.resolve("hook"));
+        assertThat(hook.toFile().setExecutable(true)).isTrue();
+        start("hooks: { pre-failover: hook }");
+
+        assertThat(hook.toFile().setExecutable(false)).isTrue();
+        now = now.plus(Duration.ofMinutes(6));
+        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8");
+
+        assertThat(hook.toFile().setExecutable(true)).isTrue();
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
     void when_keys_change_then_only_those_that_need_a_restart_are_named() throws Exception {
         start("");
 

@@ -51,9 +51,11 @@ final class ClusterShowCommand extends ClientCommand {
         if (operation.isObject()) {
             String phase = operation.path("phase").asText();
             boolean isDone = phase.equals("done");
+            String from = operation.path("from").asText();
+            String to = operation.path("to").asText();
+            boolean isUndecided = phase.equals("demoting") && from.equals(to);
             printLine((isDone ? "last " : "running ") + operation.path("kind").asText() + ": "
-                    + operation.path("from").asText() + " -> "
-                    + operation.path("to").asText() + (isDone ? "" : ", " + phase));
+                    + (isUndecided ? "from " + from : from + " -> " + to) + (isDone ? "" : ", " + phase));
             ClusterText.timeline(operation).forEach(this::printLine);
             ClusterText.cost(operation).forEach(line -> printLine("  " + line));
         }

@@ -141,6 +141,13 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void when_a_failover_has_chosen_no_candidate_yet_then_none_is_shown() {
+        String operation = "'lastOperation':{'kind':'failover','from':'db2:1','to':'db2:1','phase':'demoting'}";
+        server.respond(200, json("{'master':'db2:1'," + operation + "," + MONITORING + "}"));
+        assertThat(run("cluster show a").out().lines()).contains("running failover: from db2:1, demoting");
+    }
+
+    @Test
     void when_a_monitored_cluster_is_shown_then_it_has_settings_candidates_and_probes() {
         server.respond(
                 200,

@@ -15,6 +15,7 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.Attempt;
 import io.heliograph.daemon.ha.rules.DataLoss;
+import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -59,6 +60,9 @@ final class Execution {
 
     private Streak blocked = new Streak();
     private String blocker = "";
+    /** The text of the step {@code fenced} that preceded the pre-promote hook; empty for none. */
+    private String fencing = "";
+
     private boolean hasRecordedBlocker;
     private @Nullable Moment promotedAt;
 
@@ -124,6 +128,10 @@ final class Execution {
                 loop.await(new Call.Commit(blank), done -> {}, Duration.ZERO);
                 return;
             } else if (action instanceof Action.RunHook run) {
+                if (run.hook() == Hook.PRE_PROMOTE && fencing.isEmpty()) {
+                    fencing = round.fencedStep().text();
+                    note(Step.Type.FENCED, fencing);
+                }
                 runHook(cluster, reparent, run);
             } else if (action instanceof Action.ReadDisabledEvents) {
                 context.call(
@@ -237,7 +245,8 @@ final class Execution {
                 && Optional.ofNullable(round.sample().value().get(reparent.from()))
                         .filter(at -> !at.writable())
                         .isPresent();
-        if (isDemoted && all.stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
+        if (isDemoted
+                && reparent.with(all).timeline().stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
             // the leader has changed, or the response was lost
             all.add(
                     0,
@@ -246,7 +255,10 @@ final class Execution {
                             Step.Type.WRITES_STOPPED,
                             reparent.from() + " was demoted at this time or later"));
         }
-        all.addAll(publish.steps());
+        List<Step> added = publish.steps().stream()
+                .filter(step -> !step.text().equals(fencing))
+                .toList();
+        all.addAll(added);
         String reason = publish.reason().substring(0, Math.min(publish.reason().length(), Command.MAX_REASON));
         Command.SetMaster master = new Command.SetMaster(
                 alias,
@@ -263,7 +275,7 @@ final class Execution {
                     if (done.value()) {
                         steps.clear();
                         lastOperations.clear();
-                        publish.steps().forEach(this::log);
+                        added.forEach(this::log);
                     }
                 },
                 Duration.ZERO);
@@ -281,16 +293,7 @@ final class Execution {
                     Step.Type.PROMOTED,
                     reparent.to() + " accepts writes"));
         } else {
-            all.add(new Step(
-                    context.now().millis(),
-                    Step.Type.COMPLETED,
-                    enter.errantServers().isEmpty()
-                            ? "all servers replicate from " + reparent.to()
-                            : "errant transactions keep "
-                                    + enter.errantServers().stream()
-                                            .map(HostPort::toString)
-                                            .collect(Collectors.joining(", "))
-                                    + " from rejoining"));
+            all.add(new Step(context.now().millis(), Step.Type.COMPLETED, describeEnd(reparent.with(all), enter)));
         }
         Step entered = all.get(all.size() - 1);
         all.sort(Comparator.comparingLong(Step::time)); // replicas are repointed during the promotion
@@ -319,6 +322,24 @@ final class Execution {
                     }
                 },
                 Duration.ZERO);
+    }
+
+    private static String describeEnd(Reparent reparent, Action.Enter enter) {
+        List<HostPort> stopped = reparent.baseline().stoppedReplicas().stream()
+                .filter(server -> !server.equals(reparent.to()))
+                .toList();
+        String servers = enter.errantServers().isEmpty()
+                ? (stopped.isEmpty() ? "all servers replicate from " : "all servers are repointed to ") + reparent.to()
+                : "errant transactions keep " + join(enter.errantServers()) + " from rejoining";
+        return servers
+                + (stopped.isEmpty() ? "" : "; replication stays stopped on " + join(stopped))
+                + Hooks.findStep(reparent, Hooks.POST_PROMOTE_FAILED)
+                        .map(text -> "; " + text)
+                        .orElse("");
+    }
+
+    private static String join(List<HostPort> servers) {
+        return servers.stream().map(HostPort::toString).collect(Collectors.joining(", "));
     }
 
     private void recordSteps(Reparent reparent) {

@@ -326,13 +326,9 @@ final class Failover {
 
     private List<Action> publishCandidate() {
         HostPort candidate = Objects.requireNonNull(chosen);
-        String pending = round.attempt().pendingFence;
         String loss = describeLoss(candidate);
         List<Step> steps = new ArrayList<>();
-        steps.add(round.step(
-                Step.Type.FENCED,
-                "the replicas no longer receive from " + master
-                        + (pending.isEmpty() ? "" : "; fencing timed out: " + pending)));
+        steps.add(round.fencedStep());
         steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
         if (!loss.isEmpty()) {
             steps.add(round.step(Step.Type.DATA_LOSS, loss));

@@ -24,6 +24,8 @@ public final class Hooks {
 
     /** For the timeline of a failover that relies on the hook's fencing: a leader without that hook must not continue it. */
     public static final String PRE_FAILOVER_REQUIRED = "pre-failover must succeed first";
+    /** The start of the step of a failed post-promote hook. */
+    public static final String POST_PROMOTE_FAILED = "post-promote failed";
 
     private static final String PRE_FAILOVER_SUCCEEDED = "pre-failover succeeded";
     /** A hook that blocks a failover runs again after this time. */
@@ -112,9 +114,7 @@ public final class Hooks {
         }
         round.attempt().stopClock(round.now().monotonic());
         if (result == null) {
-            String command = reparent.isFailover() ? "" : "heliograph abort " + alias;
-            return List.of(
-                    run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, null, name + " is running", command)));
+            return List.of(run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, name + " is running")));
         }
         String problem = name + " failed: " + result.failure;
         // the command names the candidate, unless it is provisional
@@ -135,7 +135,14 @@ public final class Hooks {
     }
 
     private static boolean isInTimeline(Reparent reparent, String prefix) {
+        return findStep(reparent, prefix).isPresent();
+    }
+
+    /** Returns the text of the first hook step that starts with this prefix. */
+    public static Optional<String> findStep(Reparent reparent, String prefix) {
         return reparent.timeline().stream()
-                .anyMatch(step -> step.type() == Step.Type.HOOK && step.text().startsWith(prefix));
+                .filter(step -> step.type() == Step.Type.HOOK && step.text().startsWith(prefix))
+                .map(Step::text)
+                .findFirst();
     }
 }

@@ -115,6 +115,17 @@ public record Round(
         return new Step(now.millis(), type, text);
     }
 
+    /** The step that says how the old master is fenced; valid once the pre-promote hook or the publication is due. */
+    public Step fencedStep() {
+        HostPort old = reparent().from();
+        String timeout = attempt.pendingFence.isEmpty() ? "" : "; fencing timed out: " + attempt.pendingFence;
+        return step(
+                Step.Type.FENCED,
+                reparent().isFailover()
+                        ? "the replicas no longer receive from " + old + timeout
+                        : old + " is read-only");
+    }
+
     List<Action> rollBack(String cause) {
         return List.of(
                 new Action.Publish(reparent().from(), "aborted: " + cause, List.of(step(Step.Type.ABORTED, cause))));

@@ -116,7 +116,7 @@ final class Switchover {
                 candidate,
                 round.reparent().reason(),
                 List.of(
-                        round.step(Step.Type.FENCED, master + " is read-only"),
+                        round.fencedStep(),
                         round.step(
                                 Step.Type.CANDIDATE_CHOSEN,
                                 candidate + " has applied every transaction of " + master))));

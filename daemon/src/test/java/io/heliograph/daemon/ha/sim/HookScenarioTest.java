@@ -79,6 +79,8 @@ class HookScenarioTest extends Scenario {
         heliograph(SWITCHOVER);
         expectCompletion();
         assertThat(sim.master()).isEqualTo(db2);
+        assertThat(steps(Step.Type.BLOCKED)).doesNotContain("abort");
+        assertThat(steps(Step.Type.WRITES_STOPPED)).isEqualTo("db1:3306 is demoted");
     }
 
     @Test
@@ -122,9 +124,10 @@ class HookScenarioTest extends Scenario {
         start(hook, HANGS);
         heliograph(SWITCHOVER);
         expectRunning(hook);
-        expectCommand("abort orders");
+        sim.expect(
+                "the status names the hook", 5_000, () -> sim.status().message().contains("hook is running"));
 
-        runShownCommand();
+        heliograph("abort orders");
 
         sim.expect("post-promote runs", 1_000, () -> runs().contains("post-promote db1"));
         expectMaster(db1);
@@ -153,6 +156,24 @@ class HookScenarioTest extends Scenario {
         expectMaster(db2);
         assertThat(runs()).containsOnlyOnce("post-promote db2");
         assertThat(steps(Step.Type.HOOK)).contains("post-promote failed for db2:3306: " + SimHooks.ERROR, "by hand");
+        assertThat(steps(Step.Type.COMPLETED)).contains("post-promote failed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_pre_promote_runs_then_the_timeline_has_the_fencing_once_and_before_it(boolean isFailover) {
+        start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, SUCCEEDS));
+        if (isFailover) {
+            db1.kill();
+        } else {
+            heliograph(SWITCHOVER);
+        }
+        expectMaster(db2);
+
+        assertThat(sim.reparent().timeline())
+                .extracting(Step::type)
+                .containsOnlyOnce(Step.Type.FENCED)
+                .containsSubsequence(Step.Type.FENCED, Step.Type.HOOK);
     }
 
     // ---- failover

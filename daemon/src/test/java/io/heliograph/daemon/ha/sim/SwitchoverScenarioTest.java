@@ -189,6 +189,8 @@ class SwitchoverScenarioTest extends Scenario {
 
         assertThat(last.source()).isSameAs(db2);
         assertThat(last.isReplicating()).isFalse();
+        assertThat(steps(Step.Type.COMPLETED))
+                .isEqualTo("all servers are repointed to db2:3306; replication stays stopped on db3:3306");
     }
 
     @Test

@@ -24,6 +24,7 @@ import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiServer;
@@ -92,7 +93,7 @@ public final class TestNode implements AutoCloseable {
             Configuration.@Nullable Auth auth,
             boolean gets)
             throws IOException {
-        this(id, ports, authenticator, auth, gets, null);
+        this(id, ports, authenticator, auth, gets, null, Map.of());
     }
 
     private TestNode(
@@ -101,7 +102,8 @@ public final class TestNode implements AutoCloseable {
             Authenticator authenticator,
             Configuration.@Nullable Auth auth,
             boolean gets,
-            @Nullable DatabaseProbe probe)
+            @Nullable DatabaseProbe probe,
+            Map<Hook, Path> hooks)
             throws IOException {
         Metrics metrics = new Metrics();
         log = new FakeLog(id, state.machine());
@@ -147,8 +149,8 @@ public final class TestNode implements AutoCloseable {
                         alias -> new ReplicationLogin("repl", "secret"),
                         Duration.ofSeconds(1),
                         Duration.ZERO,
-                        Map.of(),
-                        Duration.ZERO),
+                        hooks,
+                        Patience.seconds(10)),
                 new NamedServers(state.machine()::state),
                 cluster -> List.of());
         HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, tokens);
@@ -178,14 +180,22 @@ public final class TestNode implements AutoCloseable {
 
     /** A node that can log in to MySQL and MariaDB servers, but runs no periodic probes. */
     public static TestNode withLogin(String id, Map<String, Integer> ports) throws IOException {
+        return withLogin(id, ports, Map.of());
+    }
+
+    private static TestNode withLogin(String id, Map<String, Integer> ports, Map<Hook, Path> hooks) throws IOException {
         Logins logins = server -> new DatabaseLogin("helio", "any", null, false);
         DatabaseProbe probe = DatabaseProbe.mysql(logins, logins, Patience.seconds(1));
-        return new TestNode(id, ports, Authenticator.open(), null, true, probe);
+        return new TestNode(id, ports, Authenticator.open(), null, true, probe, hooks);
     }
 
     /** A node alone that monitors MySQL and MariaDB servers, and runs switchovers and failovers. */
     public static TestNode monitoring() throws IOException {
-        TestNode node = withLogin("dc1", Map.of("dc1", FreePorts.next()));
+        return monitoring(Map.of());
+    }
+
+    public static TestNode monitoring(Map<Hook, Path> hooks) throws IOException {
+        TestNode node = withLogin("dc1", Map.of("dc1", FreePorts.next()), hooks);
         node.topology.start();
         return node;
     }

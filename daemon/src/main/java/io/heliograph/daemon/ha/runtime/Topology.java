@@ -119,6 +119,10 @@ public final class Topology implements AutoCloseable {
         return settings.probes().keySet();
     }
 
+    public boolean isConfigured(Hook hook) {
+        return settings.hooks().containsKey(hook);
+    }
+
     public NamedServers named() {
         return named;
     }

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Preflight.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -60,7 +62,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         Request wanted = Request.failover(
                 Fields.optionalAddress(body, "candidate").orElse(null),
                 Json.flag(body, "force"),
-                reason(body, "manual failover"));
+                reason(body, Json.flag(body, "force") ? "forced failover" : "manual failover"));
         return reparent(request, wanted, Json.flag(body, "dryRun"));
     }
 
@@ -114,10 +116,30 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         }
         WriteOutcome begun = writes.commit(
                 request, () -> plan.begin(service, alias, request.caller().nameInHistory()));
+        long end = System.nanoTime() + PROMOTION_TIMEOUT.toNanos();
         return begun instanceof WriteOutcome.Committed committed
                 ? awaitPromotion(node, alias, committed.revision().index())
+                        .thenCompose(reparent -> awaitPostPromote(alias, reparent, end))
                         .thenApply(reparent -> result(alias, operation, json, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
+    }
+
+    /** Returns the newest state of the reparent, so that the response can report a failed hook. */
+    private CompletableFuture<@Nullable Reparent> awaitPostPromote(
+            String alias, @Nullable Reparent promoted, long end) {
+        if (promoted == null || !isPromoted(promoted)) {
+            return CompletableFuture.completedFuture(promoted);
+        }
+        return Polling.await(end, 20, () -> !isPostPromoteDue(find(node, alias, promoted.id())))
+                .<@Nullable Reparent>thenApply(
+                        inTime -> Objects.requireNonNullElse(find(node, alias, promoted.id()), promoted));
+    }
+
+    private boolean isPostPromoteDue(@Nullable Reparent reparent) {
+        return reparent != null
+                && reparent.phase() == Reparent.Phase.REPOINTING
+                && clusters.topology().isConfigured(Hook.POST_PROMOTE)
+                && Hooks.findStep(reparent, Hook.POST_PROMOTE.text()).isEmpty();
     }
 
     private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
@@ -150,6 +172,11 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                             + alias,
                     planned);
         }
+        if (isPostPromoteDue(reparent)) {
+            planned.putArray("warnings").add("post-promote has not ended; see heliograph cluster show " + alias);
+        }
+        Hooks.findStep(reparent, Hooks.POST_PROMOTE_FAILED)
+                .ifPresent(text -> planned.putArray("warnings").add(text));
         return ApiResponse.ok(planned.put("from", reparent.from().toString())
                 .put("to", reparent.to().toString())
                 .put("reason", reparent.reason())

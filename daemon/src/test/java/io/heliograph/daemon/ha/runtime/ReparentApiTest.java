@@ -7,18 +7,22 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -38,7 +42,11 @@ class ReparentApiTest {
         two.follow(master);
         three.follow(master);
         master.write();
-        node = TestNode.monitoring();
+        startNode(Map.of());
+    }
+
+    private void startNode(Map<Hook, Path> hooks) throws IOException {
+        node = TestNode.monitoring(hooks);
         node.state.setMaster("orders", master.address().toString());
         node.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address(), three.address()));
     }
@@ -85,6 +93,23 @@ class ReparentApiTest {
         assertThat(plan.path("to").asText()).isEqualTo(three.address().toString());
         assertThat(blockers(plan, "name")).isEmpty();
         assertMasterUnchanged();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void when_post_promote_is_configured_then_the_response_has_its_result_and_warns_of_a_failure(
+            int exitCode, @TempDir Path directory) throws IOException {
+        Path hook = Files.writeString(directory.resolve("hook"), "#!/bin/sh\nexit " + exitCode);
+        assertThat(hook.toFile().setExecutable(true)).isTrue();
+        node.close();
+        startNode(Map.of(Hook.POST_PROMOTE, hook));
+
+        JsonNode result = post("orders/switchover", "{'candidate':'" + two.address() + "'}", 200);
+
+        assertThat(result.path("timeline").findValuesAsText("type")).contains("hook");
+        assertThat(result.path("warnings").valueStream().map(JsonNode::asText))
+                .hasSize(exitCode == 0 ? 0 : 1)
+                .allMatch(text -> text.startsWith("post-promote failed for " + two.address() + ": exit code 3"));
     }
 
     /** Connections to both addresses would take the server's lock from each other. */
@@ -191,7 +216,8 @@ class ReparentApiTest {
         assertThat(blockers(problem, "name")).containsExactly("possible-data-loss");
         assertThat(problem.path("detail").asText()).endsWith("--force");
 
-        assertThat(post("orders/failover", "{'force':true}", 200).path("to").asText())
-                .isEqualTo(two.address().toString());
+        JsonNode forced = post("orders/failover", "{'force':true}", 200);
+        assertThat(forced.path("to").asText()).isEqualTo(two.address().toString());
+        assertThat(forced.path("reason").asText()).startsWith("forced failover");
     }
 }

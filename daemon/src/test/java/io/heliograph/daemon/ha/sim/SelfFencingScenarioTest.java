@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.rules.Isolation;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import java.time.Duration;
 import java.util.List;
@@ -108,6 +109,8 @@ class SelfFencingScenarioTest extends Scenario {
 
         separateLocalNode();
 
+        // the leader misses the node when a round times out, after a second
+        expectNoPromotion(1_000 + Isolation.PROMOTION_DELAY.toMillis());
         expectFailoverWithMargin();
     }
 

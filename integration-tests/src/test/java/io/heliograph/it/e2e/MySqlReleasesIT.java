@@ -25,7 +25,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -115,7 +114,7 @@ class MySqlReleasesIT {
 
     /** Follows {@code docs/how-to/upgrade-databases.md}. Runs only on request: the three upgrades of data directories take more than a minute. */
     @Test
-    @EnabledIfSystemProperty(named = "heliograph.upgrade-databases", matches = "true")
+    @Tag("manual")
     void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
             throws Exception {
         startServers(Release.V8_0);

@@ -33,6 +33,8 @@ abstract class RealOperationContract extends OperationContract {
         try {
             assertThat(run(2, PROMOTE).message()).endsWith("; run " + grant);
             assertThat(servers.read(2).isWritable()).isFalse();
+            assertThat(real().missingPrivileges(2).grant()).isEqualTo(grant);
+            assertThat(real().missingPrivileges(2).preventsPromotion()).isTrue();
         } finally {
             real().administer(2, grant);
         }

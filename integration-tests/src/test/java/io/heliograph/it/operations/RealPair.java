@@ -3,6 +3,7 @@ package io.heliograph.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -337,6 +338,10 @@ final class RealPair implements ServerPair {
                 "set global " + readOnly + " = 0",
                 statement,
                 "set global " + readOnly + " = " + was);
+    }
+
+    MissingPrivileges missingPrivileges(int server) {
+        return valueOf(otherLeader.missingPrivileges(address(server)));
     }
 
     /** Makes the leader log in again. */

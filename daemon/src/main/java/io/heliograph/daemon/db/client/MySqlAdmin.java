@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -9,9 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -321,11 +320,11 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * The {@code grant} statement for the privileges that this node's user lacks; empty if it has all.
+     * The privileges that this node's user lacks. Relies on the last {@link #status}.
      *
      * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
      */
-    public synchronized String missingPrivileges(boolean isFailover) throws ServerError, IOException {
+    public synchronized MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
         boolean isMariaDb = last.isMariaDb();
         String roles = isMariaDb
                 ? "NONE"
@@ -352,11 +351,10 @@ public final class MySqlAdmin implements AutoCloseable {
         }
         needed.removeAll(privileges);
         if (needed.isEmpty() || privileges.contains("ALL PRIVILEGES")) {
-            return "";
+            return MissingPrivileges.NONE;
         }
         String user = run("select current_user() as me").get(0).getOrDefault("me", "");
-        return "grant " + String.join(", ", new LinkedHashSet<>(needed)).toLowerCase(Locale.ROOT) + " on *.* to '"
-                + user.replace("@", "'@'") + "'";
+        return new MissingPrivileges(needed.stream().distinct().toList(), "'" + user.replace("@", "'@'") + "'");
     }
 
     /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */
@@ -540,11 +538,12 @@ public final class MySqlAdmin implements AutoCloseable {
             return (T) dispatch(next, lastStatus);
         } catch (ServerError e) {
             boolean isDenied = e.code().equals(ACCESS_DENIED_ERROR);
-            String grant = isDenied || e.code().equals(KILL_DENIED_ERROR) ? missingPrivileges(false) : "";
-            if (isDenied && grant.isEmpty()) {
+            MissingPrivileges missing =
+                    isDenied || e.code().equals(KILL_DENIED_ERROR) ? missingPrivileges(false) : MissingPrivileges.NONE;
+            if (isDenied && missing.isEmpty()) {
                 disconnect(); // a connection keeps the global privileges that it had at its login
             }
-            throw grant.isEmpty() ? e : new ServerError(e.code(), e.getMessage() + "; run " + grant);
+            throw missing.isEmpty() ? e : new ServerError(e.code(), e.getMessage() + "; run " + missing.grant());
         }
     }
 

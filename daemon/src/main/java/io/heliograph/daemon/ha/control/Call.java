@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -41,6 +42,9 @@ public sealed interface Call<R> {
 
     /** Lists the scheduled events that the operator has disabled on a master, as {@code schema.name}. Takes no lock. */
     record ReadDisabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
+
+    /** Lists the privileges that this node's user lacks, as a switchover's preflight check does. Takes no lock. */
+    record ReadMissingPrivileges(HostPort server) implements Call<Outcome<MissingPrivileges>> {}
 
     /** True if this node was the leader after the call began, and has applied everything that was committed before. */
     record Barrier() implements Call<Boolean> {}

@@ -5,6 +5,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -69,6 +70,10 @@ final class ClusterController {
     /** An older list of disabled events is not trusted; the failover delay is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
+    private static final Duration PRIVILEGES_INTERVAL = Duration.ofMinutes(1);
+    /** While privileges are missing, so that the operator sees the effect of the grant. */
+    private static final Duration MISSING_PRIVILEGES_INTERVAL = Duration.ofSeconds(5);
+
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
     private static final Duration REPAIR_INTERVAL = Duration.ofSeconds(1);
 
@@ -120,6 +125,10 @@ final class ClusterController {
     private final AdminLoop loop;
     private final LocalFence localFence;
     private final ReceiverRestarts restarts = new ReceiverRestarts();
+    /** The servers on which the last check found privileges missing. */
+    private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
+
+    private final Map<HostPort, Moment> nextPrivilegeCheck = new HashMap<>();
 
     private @Nullable Tenure tenure;
     private @Nullable Tenure previousTenure;
@@ -153,6 +162,7 @@ final class ClusterController {
                 observeForSelfFencing(cluster, server, result);
             }
             result.value().result().ifPresent(status -> restarts.observe(server, result.with(status)));
+            refreshPrivileges(cluster, server, result.value());
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
@@ -338,6 +348,7 @@ final class ClusterController {
             Execution current = execution(cluster);
             Assessment assessment = assess(cluster, ownView(cluster));
             current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), statuses));
+            current.attempt().setMissingPrivileges(missingPrivileges);
             current.round(
                     new Round(
                             cluster,
@@ -558,6 +569,7 @@ final class ClusterController {
         return new Assessment(
                 cluster,
                 view,
+                missingPrivileges,
                 evidence,
                 Isolation.of(cluster, evidence, contact),
                 probes.masterInterval(alias).toMillis(),
@@ -603,6 +615,26 @@ final class ClusterController {
             context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()
                     .result()
                     .ifPresent(events -> current.disabledEvents = result.with(events)));
+        }
+    }
+
+    /** A check that fails counts as nothing missing: it must not block a failover. */
+    private void refreshPrivileges(RegisteredCluster cluster, HostPort server, Outcome<ServerStatus> probe) {
+        if (!cluster.policy().isAutomatic()) {
+            missingPrivileges.clear();
+            nextPrivilegeCheck.clear();
+        } else if (probe.state() == Outcome.State.OK && context.hasCome(nextPrivilegeCheck.get(server))) {
+            nextPrivilegeCheck.put(server, context.moment().plus(PRIVILEGES_INTERVAL));
+            context.call(new Call.ReadMissingPrivileges(server), result -> {
+                boolean wasMissing = missingPrivileges.remove(server) != null;
+                result.value()
+                        .result()
+                        .filter(missing -> !missing.isEmpty())
+                        .ifPresent(missing -> missingPrivileges.put(server, missing));
+                if (wasMissing || missingPrivileges.containsKey(server)) {
+                    nextPrivilegeCheck.put(server, result.sent().plus(MISSING_PRIVILEGES_INTERVAL));
+                }
+            });
         }
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * the leader starts the failover if and only if it is {@link Readiness.Ready}.
  *
  * @param view the latest result of each server, with errant transactions
+ * @param missingPrivileges by server; no entry if none are missing, or that is unknown
  * @param evidence of each node that cannot reach the master; otherwise this node's
  * @param isolation whether the master may be isolated, and what would fence it
  * @param probeIntervalMillis between two probes of the master
@@ -32,6 +34,7 @@ import java.util.stream.Stream;
 public record Assessment(
         RegisteredCluster cluster,
         Map<HostPort, ProbeResult> view,
+        Map<HostPort, MissingPrivileges> missingPrivileges,
         List<MasterEvidence> evidence,
         Isolation isolation,
         long probeIntervalMillis,
@@ -46,6 +49,7 @@ public record Assessment(
         Candidates candidates = Candidates.of(cluster, view, millis);
         List<HostPort> eligible = candidates.eligible().stream()
                 .filter(server -> !Candidates.isInOtherDataCentre(cluster, server))
+                .filter(server -> !missingOn(server).preventsPromotion())
                 .toList();
         List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
 
@@ -56,6 +60,13 @@ public record Assessment(
             blockers.addAll(noCandidate(candidates));
         } else if (safe.isEmpty()) {
             blockers.add(tooMuchLoss(eligible));
+        } else {
+            // the failover stops the receiver of every replica of the master, not only the candidate's
+            replicas()
+                    .filter(server -> missingOn(server).preventsStoppingReplication()
+                            && master().equals(at(server).source())
+                            && Replicas.isReceiverStarted(at(server)))
+                    .forEach(server -> blockers.add(privilegeBlocker(server, "a receiver cannot be stopped: ")));
         }
         (isAsynchronous() ? confirmAsynchronous().or(this::confirmSelfFencing) : confirmSemiSync())
                 .ifPresent(blockers::add);
@@ -157,7 +168,9 @@ public record Assessment(
         return candidates.all().stream()
                 .map(each -> {
                     HostPort server = each.server();
-                    if (each.isEligible()) {
+                    if (each.isEligible() && missingOn(server).preventsPromotion()) {
+                        return privilegeBlocker(server, "no replica can be promoted: ");
+                    } else if (each.isEligible()) {
                         return new Blocker(
                                 Blocker.Kind.OTHER_DATA_CENTRE,
                                 server,
@@ -177,6 +190,20 @@ public record Assessment(
                 })
                 .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
                 .toList();
+    }
+
+    private MissingPrivileges missingOn(HostPort server) {
+        return at(server).isReachable()
+                ? missingPrivileges.getOrDefault(server, MissingPrivileges.NONE)
+                : MissingPrivileges.NONE;
+    }
+
+    private Blocker privilegeBlocker(HostPort server, String effect) {
+        return new Blocker(
+                Blocker.Kind.MISSING_PRIVILEGES,
+                server,
+                effect + missingOn(server).message(server),
+                "");
     }
 
     // ---- data loss
@@ -371,6 +398,9 @@ public record Assessment(
 
     private List<String> warnings(List<HostPort> candidates) {
         List<String> warnings = new ArrayList<>();
+        Stream.concat(Stream.of(master()), replicas())
+                .filter(server -> !missingOn(server).isEmpty())
+                .forEach(server -> warnings.add(missingOn(server).message(server)));
         Placement placement = cluster.monitoring().orElseThrow().placement();
         List<HostPort> live = replicas()
                 .filter(server -> isAsynchronous()

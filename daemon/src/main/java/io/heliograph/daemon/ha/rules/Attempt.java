@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -73,6 +74,8 @@ public final class Attempt {
     /** From then on, the old master is dead, or a node without a quorum has demoted it; null if the probes cannot tell. */
     @Nullable
     Moment selfFencedAt;
+
+    Map<HostPort, MissingPrivileges> missingPrivileges = Map.of();
 
     int clientChecks;
     boolean hasEnabledEvents;
@@ -187,6 +190,10 @@ public final class Attempt {
 
     public void setSelfFencedAt(@Nullable Moment moment) {
         selfFencedAt = moment;
+    }
+
+    public void setMissingPrivileges(Map<HostPort, MissingPrivileges> missing) {
+        missingPrivileges = missing;
     }
 
     public void setDisabledEvents(Set<String> events) {

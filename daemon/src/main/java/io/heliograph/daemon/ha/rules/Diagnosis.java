@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -220,6 +221,16 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                     Condition.FAILOVER_UNAVAILABLE,
                     "automatic failover is unavailable",
                     blocked.blockers().get(0));
+        }
+        if (condition == Condition.NONE && readiness instanceof Readiness.Ready ready) {
+            return ready.warnings().stream()
+                    .filter(warning -> warning.startsWith(MissingPrivileges.PREFIX))
+                    .findFirst()
+                    .map(warning -> blocked(
+                            Condition.FAILOVER_UNAVAILABLE,
+                            "an automatic failover could not fence or repoint every server",
+                            new Blocker(Blocker.Kind.MISSING_PRIVILEGES, warning)))
+                    .orElse(this);
         }
         return this;
     }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -412,6 +413,10 @@ final class Failover {
                 .filter(server -> cluster.policy().noPromote().contains(server)
                         || (isAutomatic()
                                 && (cluster.isInMaintenance(server, round.now().millis())
+                                        || round.attempt()
+                                                .missingPrivileges
+                                                .getOrDefault(server, MissingPrivileges.NONE)
+                                                .preventsPromotion()
                                         || Candidates.isInOtherDataCentre(cluster, server))))
                 .collect(Collectors.toSet());
         // these are promoted only if no other server can be

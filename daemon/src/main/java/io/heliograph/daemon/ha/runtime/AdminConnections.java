@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.runtime;
 
 import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
 
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -74,11 +75,23 @@ public final class AdminConnections implements AutoCloseable {
 
     /** Carries out {@link Call.ReadDisabledEvents}, on a connection of its own. */
     public Outcome<Set<String>> disabledEvents(HostPort server) {
+        return withoutLock(server, admin -> admin::disabledEvents);
+    }
+
+    /** Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. */
+    public Outcome<MissingPrivileges> missingPrivileges(HostPort server) {
+        return withoutLock(server, admin -> () -> {
+            admin.status();
+            return admin.missingPrivileges(false);
+        });
+    }
+
+    private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlAdmin, MySqlAdmin.Request<T>> request) {
         if (probe == null) {
             return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
         }
         try (MySqlAdmin admin = new MySqlAdmin(server, probe, false, () -> null)) {
-            return outcomeOf(admin::disabledEvents);
+            return outcomeOf(request.apply(admin));
         }
     }
 

@@ -217,6 +217,8 @@ final class LiveEnvironment implements AutoCloseable {
                     id,
                     execute.server(),
                     () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
+        } else if (call instanceof Call.ReadMissingPrivileges read) {
+            onServer(id, read.server(), () -> admins.missingPrivileges(read.server()));
         } else {
             HostPort server = ((Call.ReadDisabledEvents) call).server();
             onServer(id, server, () -> admins.disabledEvents(server));

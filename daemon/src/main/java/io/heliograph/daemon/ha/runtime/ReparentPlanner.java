@@ -5,6 +5,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
@@ -220,9 +221,9 @@ public final class ReparentPlanner {
                 if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
                     problems.add(address + " lacks the plugins for semi-synchronous replication");
                 }
-                String missing = servers.get(address).missingPrivileges(false);
+                MissingPrivileges missing = servers.get(address).missingPrivileges(false);
                 if (!missing.isEmpty()) {
-                    problems.add("missing privileges on " + address + ": " + missing);
+                    problems.add(missing.message(address));
                 }
                 if (!address.equals(master) && status.isSemiSyncReplica()) {
                     semiSyncServers.add(address);
@@ -349,11 +350,11 @@ public final class ReparentPlanner {
                 System.currentTimeMillis());
         HostPort to = preflight.candidate();
         for (HostPort server : servers.statuses().keySet()) {
-            String missing = request.isForced() && !server.equals(to)
-                    ? ""
+            MissingPrivileges missing = request.isForced() && !server.equals(to)
+                    ? MissingPrivileges.NONE
                     : servers.get(server).missingPrivileges(request.isFailover());
             if (!missing.isEmpty()) {
-                preflight.block(Kind.MISSING_PRIVILEGES, "missing privileges on " + server + ": " + missing);
+                preflight.block(Kind.MISSING_PRIVILEGES, missing.message(server));
             }
         }
         if (!request.isForced() && replication.apply(cluster.alias()) == null) {

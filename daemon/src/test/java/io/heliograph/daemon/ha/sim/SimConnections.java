@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -130,6 +131,14 @@ final class SimConnections {
                 server,
                 QUERY_TIMEOUT_MILLIS,
                 () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.disabledEvents()),
+                done);
+    }
+
+    void readMissingPrivileges(SimServer server, Consumer<Outcome<MissingPrivileges>> done) {
+        query(
+                server,
+                QUERY_TIMEOUT_MILLIS,
+                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.missingPrivileges()),
                 done);
     }
 

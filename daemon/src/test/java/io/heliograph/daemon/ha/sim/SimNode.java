@@ -345,6 +345,8 @@ final class SimNode {
                 connections.execute(execute, done::accept);
             } else if (call instanceof Call.ReadDisabledEvents read) {
                 connections.readDisabledEvents(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.ReadMissingPrivileges read) {
+                connections.readMissingPrivileges(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.Barrier) {
                 barrier(done);
             } else if (call instanceof Call.Commit commit) {

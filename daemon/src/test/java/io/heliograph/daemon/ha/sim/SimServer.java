@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.net.HostPort;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
  * {@link SimExecution} composes Heliograph's operations from them.
  *
- * <p>Not modelled: SQL text, privileges, purged binary logs, replication filters, several MariaDB domains, and partial transactions.
+ * <p>Not modelled: SQL text, denied statements, purged binary logs, replication filters, several MariaDB domains, and partial transactions.
  */
 public final class SimServer {
 
@@ -141,6 +142,7 @@ public final class SimServer {
 
     // faults and options
     private boolean isOutOfConnections;
+    private MissingPrivileges missingPrivileges = MissingPrivileges.NONE;
     private long diskFullSince = -1;
     private boolean isApplierBlocked;
     private boolean isApplierBroken;
@@ -755,6 +757,15 @@ public final class SimServer {
     /** MariaDB's {@code init_rpl_role = SLAVE}: a restart removes the transactions that were waiting for an ACK. */
     public void setTruncatesOnRestart(boolean isEnabled) {
         truncatesOnRestart = isEnabled;
+    }
+
+    /** Changes only what a check of the privileges finds. */
+    void setMissingPrivileges(String... names) {
+        missingPrivileges = new MissingPrivileges(List.of(names), "'admin'@'%'");
+    }
+
+    MissingPrivileges missingPrivileges() {
+        return missingPrivileges;
     }
 
     /** New connections get error 1040; open ones keep working. */

@@ -1,0 +1,42 @@
+package io.heliograph.daemon.db;
+
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The global privileges that this node's user lacks on one MySQL or MariaDB server.
+ *
+ * @param names as {@code show grants} prints them
+ * @param user the account, as {@code 'name'@'host'}
+ */
+public record MissingPrivileges(List<String> names, String user) {
+
+    public static final MissingPrivileges NONE = new MissingPrivileges(List.of(), "");
+    /** The start of every {@link #message}. */
+    public static final String PREFIX = "missing privileges on ";
+
+    public boolean isEmpty() {
+        return names.isEmpty();
+    }
+
+    public boolean preventsStoppingReplication() {
+        return names.contains("REPLICATION_SLAVE_ADMIN") || names.contains("REPLICATION SLAVE ADMIN");
+    }
+
+    /** Whether the server cannot be made writable. The other privileges serve fencing, scheduled events and preflight checks. */
+    public boolean preventsPromotion() {
+        return preventsStoppingReplication()
+                || Stream.of("RELOAD", "SYSTEM_VARIABLES_ADMIN", "READ_ONLY ADMIN", "REPLICATION MASTER ADMIN")
+                        .anyMatch(names::contains);
+    }
+
+    public String grant() {
+        return "grant " + String.join(", ", names).toLowerCase(Locale.ROOT) + " on *.* to " + user;
+    }
+
+    public String message(HostPort server) {
+        return PREFIX + server + ": " + grant();
+    }
+}

@@ -1,0 +1,85 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Privileges that the admin user loses after automatic failover was turned on. */
+class PrivilegesScenarioTest extends Scenario {
+
+    private static final long CHECK_MILLIS = 70_000;
+    private static final long RECHECK_MILLIS = 8_000;
+
+    private void revoke(String privilege, SimServer... servers) {
+        for (SimServer server : servers) {
+            server.setMissingPrivileges(privilege);
+        }
+        sim.run(CHECK_MILLIS);
+    }
+
+    @Test
+    void when_no_replica_can_be_made_writable_then_nothing_is_published_until_the_grant() {
+        start(Setup.semiSync(MYSQL, 3));
+        revoke("SYSTEM_VARIABLES_ADMIN", db1, db2, last);
+
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.MISSING_PRIVILEGES);
+        assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        assertThat(sim.status().message()).endsWith("grant system_variables_admin on *.* to 'admin'@'%'");
+
+        db1.kill();
+        expectNoPromotion(30_000);
+        assertThat(sim.cluster().isReparenting()).isFalse();
+
+        last.setMissingPrivileges();
+        expectMaster(last, RECHECK_MILLIS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_best_candidate_cannot_be_made_writable_then_another_is_promoted(boolean isLossless) {
+        start(isLossless ? Setup.semiSync(MARIADB, 3) : Setup.asynchronous(MARIADB, 3));
+        sim.operator.prefer(db2);
+        revoke("READ_ONLY ADMIN", db2);
+
+        assertThat(ready().candidate()).isEqualTo(last.address());
+        db1.kill();
+        expectMaster(last);
+    }
+
+    @Test
+    void when_the_receiver_of_any_replica_cannot_be_stopped_then_the_readiness_is_blocked() {
+        start(Setup.semiSync(MYSQL, 3));
+        revoke("REPLICATION_SLAVE_ADMIN", last);
+
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.MISSING_PRIVILEGES);
+        assertThat(blocker().server()).isEqualTo(last.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CONNECTION_ADMIN", "SYSTEM_USER"})
+    void when_only_fencing_lacks_a_privilege_then_the_status_warns_and_the_failover_runs(String privilege) {
+        start(Setup.semiSync(MYSQL, 3));
+        revoke(privilege, db1, db2, last);
+
+        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("missing privileges on db1:3306: grant"));
+        assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        db1.kill();
+        expectFailover();
+    }
+
+    @Test
+    void when_the_check_fails_then_it_does_not_block() {
+        start(Setup.semiSync(MYSQL, 3));
+        revoke("RELOAD", db2, last);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.MISSING_PRIVILEGES);
+
+        db2.setOutOfConnections(true);
+
+        sim.expect("it is ready", RECHECK_MILLIS, () -> sim.status().readiness() instanceof Readiness.Ready);
+    }
+}

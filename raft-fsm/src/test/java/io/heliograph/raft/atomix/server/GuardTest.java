@@ -524,7 +524,7 @@ class GuardTest {
 
         await().atMost(Group.PATIENCE).until(() -> parts.size() >= 3);
         assertThat(peers.node().status().snapshotIndex()).isGreaterThan(50);
-        assertThat(parts.subList(0, 3))
+        assertThat(List.copyOf(parts).subList(0, 3))
                 .extracting(InstallRequest::snapshotIndex, InstallRequest::chunkOffset)
                 .containsExactly(tuple(50L, 0), tuple(50L, 1), tuple(50L, 2));
     }

@@ -19,6 +19,8 @@ stop() {
   if [ -n "$engine" ]; then
     kill "$engine" 2>/dev/null || true
     wait "$engine" 2>/dev/null || true
+    # the engine leaves this mount behind after a container in the host's network
+    umount "$work/exec/netns/default" 2>/dev/null || true
     [ "$had_bridge" = yes ] || ip link delete docker0 2>/dev/null || true
   fi
   [ -z "$work" ] || rm -rf "$work"

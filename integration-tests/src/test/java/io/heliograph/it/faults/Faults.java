@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -212,8 +213,9 @@ final class Faults {
     }
 
     /**
-     * Restores a node that is cut off from all other nodes and clients. When the links are back, the others must continue. Then an operator
-     * wipes the node and its stores.
+     * Restores a node that is cut off from all other nodes and clients. If the others have committed a write since, the links come back, and
+     * the others must continue. Otherwise the restored group has their whole log and would supersede them, so the node stays cut off. Then
+     * an operator wipes the node and its stores.
      */
     Optional<Fault> restore() {
         if (!network.supportsOneWayCuts()) {
@@ -231,15 +233,30 @@ final class Faults {
             group.launch(node);
             WipeRecovery started = recovery(node);
             return new Fault("restore " + node + " while it is cut off", ids, () -> {
-                cuts.remove(links);
-                pause(BESIDE);
-                node.kill9();
+                if (commitsWithout(node)) {
+                    cuts.remove(links);
+                    pause(BESIDE);
+                    node.kill9();
+                } else {
+                    System.out.println("the restored " + node + " stays cut off: the others committed no write");
+                    node.kill9();
+                    cuts.remove(links);
+                }
                 cuts.remove(clients);
                 node.wipeWithStores();
                 group.launch(node);
                 started.watch();
             });
         });
+    }
+
+    /** Writes through each of the other nodes; returns whether any write was committed. */
+    private boolean commitsWithout(FaultNode absent) {
+        List<CompletableFuture<Operation>> writes = group.active().stream()
+                .filter(node -> !node.equals(absent))
+                .map(node -> requests.put(node, "faults/after-restore"))
+                .toList();
+        return writes.stream().anyMatch(write -> write.join().isCommitted());
     }
 
     private static void pause(Duration time) {

@@ -171,7 +171,8 @@ final class Safety {
                     && !(node.reaches(server)
                             && server.source() != null
                             && server.isConnectedTo(server.source())
-                            && !server.isOutOfConnections())) {
+                            && !server.isOutOfConnections()
+                            && !server.isReceiverStalled())) {
                 missedReplicaAt[node.index()] = sim.now();
             }
         }

@@ -149,6 +149,7 @@ public final class SimServer {
     private boolean hasLongStatement;
     private boolean truncatesOnRestart;
     private long receiveLagMillis;
+    private long lastReceivedAt;
     private String committingClient = "";
 
     private @Nullable Map<String, String> settings;
@@ -382,6 +383,7 @@ public final class SimServer {
                 relayLog.add(next);
                 retrieved[next.origin()] = next.number();
                 lastReceived = next;
+                lastReceivedAt = servers.now();
             }
             sourcePosition++;
         }
@@ -813,6 +815,12 @@ public final class SimServer {
     /** A slow network: the receiver stays connected, but gets each transaction this much later. */
     long receiveLagMillis() {
         return receiveLagMillis;
+    }
+
+    /** Whether the receiver has got nothing for two seconds, although its source has more. */
+    boolean isReceiverStalled() {
+        SimServer from = source();
+        return from != null && sourcePosition < from.binlog.size() && servers.now() - lastReceivedAt > 2_000;
     }
 
     public void setReceiveLag(long millis) {

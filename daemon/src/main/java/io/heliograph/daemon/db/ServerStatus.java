@@ -181,6 +181,24 @@ public record ServerStatus(
         return copy(isWritable, sources, failoverWarnings, clients);
     }
 
+    /** Replaces the replication lag behind each source. */
+    public ServerStatus withLag(int seconds) {
+        return with(
+                isWritable,
+                sources.stream()
+                        .map(each -> new Source(
+                                each.id,
+                                each.host,
+                                each.port,
+                                each.isReceiving,
+                                each.isStarted,
+                                each.isApplying,
+                                seconds,
+                                each.retrieved,
+                                each.error))
+                        .toList());
+    }
+
     private ServerStatus copy(
             boolean writable, List<Source> from, List<String> warnings, @Nullable BlockedWrites clients) {
         return new ServerStatus(

@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ReceiverStall;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
@@ -91,7 +92,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final class Target {
         private final HostPort address;
         private final Set<Cluster> clusters = new LinkedHashSet<>();
+        private final ReceiverStall stall = new ReceiverStall();
         private @Nullable Result last;
+
         /** Last identity seen at this address; kept when a probe fails. */
         private ServerStatus identity = ServerStatus.UNKNOWN;
         /** Null before the first probe, and after the server has closed the connection. */
@@ -358,7 +361,10 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private void onResult(Target target, Sample<Outcome<ServerStatus>> sample) {
         inFlight.remove(target);
-        Outcome<ServerStatus> outcome = sample.value();
+        Outcome<ServerStatus> outcome = sample.value()
+                .result()
+                .map(reported -> Outcome.ok(withCorrectedLag(target, sample.with(reported))))
+                .orElse(sample.value());
         ServerStatus status = outcome.value();
         if (status != null) {
             target.identity = status;
@@ -382,6 +388,16 @@ final class ProbeScheduler implements ClusterController.Probes {
                 listener.onProbe(alias, target.address, sample);
             });
         }
+    }
+
+    private ServerStatus withCorrectedLag(Target target, Sample<ServerStatus> probe) {
+        return target.clusters.stream()
+                .findFirst()
+                .map(cluster -> targets.get(cluster.registered.master().address()))
+                .map(master -> master.last)
+                .map(last ->
+                        target.stall.observe(probe, last.outcome().result().orElse(ServerStatus.UNKNOWN), last.at()))
+                .orElse(probe.value());
     }
 
     private static boolean isAsPublished(Target target, @Nullable ServerStatus status) {

@@ -18,6 +18,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Combinations of features that went wrong on real servers before the controller replaced the executor. */
 class ReportedDefectsTest extends Scenario {
 
+    // ---- a receiver that is connected, but receives nothing
+
+    @Test
+    void when_a_receiver_stalls_then_its_replica_lags_until_it_receives_again() {
+        start(Setup.semiSync(MYSQL, 3));
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+
+        db2.setDiskFull(true);
+        sim.run(25_000);
+        assertThat(ready().candidate()).isEqualTo(last.address());
+        sim.run(50_000);
+        assertThat(sim.status().condition()).isEqualTo(Condition.REPLICA_LAGGING);
+
+        db2.setDiskFull(false);
+        sim.run(10_000);
+        assertThat(sim.status().condition()).isEqualTo(Condition.NONE);
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+    }
+
     // ---- one of two replicas is down or in maintenance
 
     @ParameterizedTest

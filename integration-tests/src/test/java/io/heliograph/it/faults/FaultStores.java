@@ -24,6 +24,7 @@ final class FaultStores implements AutoCloseable {
 
     private final Map<String, ConsulServer> consuls = new LinkedHashMap<>();
     private final Map<String, StoreWatch> internal = new LinkedHashMap<>();
+    private final Map<String, StoreWatch> external = new LinkedHashMap<>();
     private final List<StoreWatch> watches = new ArrayList<>();
 
     /**
@@ -46,7 +47,9 @@ final class FaultStores implements AutoCloseable {
                 return;
             }
             consuls.put(node, consul.get());
-            watches.add(new StoreWatch("the Consul of " + node, consul.get()::entries, findings));
+            StoreWatch watch = new StoreWatch("the Consul of " + node, consul.get()::entries, findings);
+            external.put(node, watch);
+            watches.add(watch);
         }
         System.out.println("stores: internal stores, and a Consul next to each node");
     }
@@ -97,9 +100,9 @@ final class FaultStores implements AutoCloseable {
 
     /** Deletes all keys of a node. The watcher forgets their revisions. */
     void forget(String node) {
-        watches.stream()
-                .filter(watch -> watch.isOf(node))
-                .forEach(watch -> watch.forget(() -> consul(node).ifPresent(ConsulServer::deleteAll)));
+        Objects.requireNonNull(internal.get(node)).forget(() -> {});
+        consul(node)
+                .ifPresent(consul -> Objects.requireNonNull(external.get(node)).forget(consul::deleteAll));
     }
 
     /** Number of distinct cluster states that all watches have checked. */

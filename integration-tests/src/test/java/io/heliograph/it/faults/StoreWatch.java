@@ -55,10 +55,6 @@ final class StoreWatch implements AutoCloseable {
         checkers.values().forEach(WriteSetChecker::allowLoss);
     }
 
-    boolean isOf(String node) {
-        return name.endsWith(" of " + node);
-    }
-
     /** Deletes the keys between two reads, and forgets their revisions. */
     synchronized void forget(Runnable deletion) {
         deletion.run();

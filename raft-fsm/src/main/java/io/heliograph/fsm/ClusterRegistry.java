@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,43 +54,53 @@ public final class ClusterRegistry {
     /**
      * Finds a cluster by alias, by {@code host:port} of its master, or by name, in this order. Adds the port of MySQL
      * to a host without port, because scripts pass the host name of their machine.
+     *
+     * @throws AmbiguousAddressException if the hint is no alias, and several clusters have that master, or else that name
      */
     public Optional<RegisteredCluster> find(String hint) {
-        Optional<RegisteredCluster> found = findExactly(hint);
-        return found.isPresent() || hint.contains(":") ? found : findExactly(hint + ":" + DEFAULT_PORT);
+        return find(hint, address -> aliasesAt(MASTER, address));
     }
 
-    private Optional<RegisteredCluster> findExactly(String hint) {
-        RegisteredCluster exact = byAlias.get(hint);
-        if (exact != null) {
-            return Optional.of(exact);
-        }
+    /** As {@link #find(String)}, but every monitored server counts like a master. */
+    public Optional<RegisteredCluster> findByServer(String hint) {
+        return find(
+                hint,
+                address -> Stream.concat(
+                        aliasesAt(MASTER, address), monitoring(address).map(RegisteredCluster::alias)));
+    }
+
+    private Optional<RegisteredCluster> find(String hint, Function<HostPort, Stream<String>> matches) {
+        String address = hint.contains(":") ? hint : hint + ":" + DEFAULT_PORT;
+        return get(hint)
+                .or(() -> get(address))
+                .or(() -> only(address, matches))
+                .or(() -> only(address, name -> aliasesAt(NAME, name)));
+    }
+
+    /**
+     * Finds a cluster by {@code host:port} of its master only: a server can have belonged to another cluster before.
+     *
+     * @throws AmbiguousAddressException if several clusters have that master
+     */
+    public Optional<RegisteredCluster> ofMaster(String address) {
+        return only(address, master -> aliasesAt(MASTER, master));
+    }
+
+    private Optional<RegisteredCluster> only(String text, Function<HostPort, Stream<String>> matches) {
         HostPort address;
         try {
-            address = HostPort.parse(hint);
+            address = HostPort.parse(text);
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
-        Optional<RegisteredCluster> named = firstAt(NAME, address);
-        return named.filter(cluster -> cluster.master().address().equals(address))
-                .or(() -> firstAt(MASTER, address))
-                .or(() -> named);
+        return AmbiguousAddressException.only(text, matches.apply(address)).flatMap(this::get);
     }
 
-    /** Finds a cluster by {@code host:port} of its master only: a server can have belonged to another cluster before. */
-    public Optional<RegisteredCluster> ofMaster(String address) {
-        try {
-            return firstAt(MASTER, HostPort.parse(address));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
-    }
-
-    private Optional<RegisteredCluster> firstAt(String role, HostPort address) {
+    private Stream<String> aliasesAt(String role, HostPort address) {
         String key = key(role, address, "");
-        return Optional.ofNullable(addresses.ceiling(key))
-                .filter(found -> found.startsWith(key))
-                .flatMap(found -> get(found.substring(key.length())));
+        return addresses.tailSet(key).stream()
+                .takeWhile(found -> found.startsWith(key))
+                .map(found -> found.substring(key.length()));
     }
 
     private static String key(String role, HostPort address, String alias) {

@@ -172,23 +172,27 @@ class StateMachineTest {
     }
 
     @Test
-    void when_clusters_have_the_same_master_then_the_first_by_alias_is_found() {
+    void when_clusters_have_the_same_master_then_its_address_is_ambiguous() {
         m.register("b", "db2:3306");
         m.register("a", "db1:3306");
         m.done(publish("b", "db9:3306"));
         m.done(publish("a", "db9:3306"));
-        assertThat(m.machine.state().clusters().find("db9").orElseThrow().alias())
-                .isEqualTo("a");
+        assertThatThrownBy(() -> m.machine.state().clusters().find("db9"))
+                .isInstanceOfSatisfying(AmbiguousAddressException.class, ambiguous -> {
+                    assertThat(ambiguous.describe(alias -> true)).startsWith("db9:3306 matches 2 clusters: a, b;");
+                    assertThat(ambiguous.describe("b"::equals))
+                            .startsWith("db9:3306 matches 2 clusters, among them b;");
+                });
         assertThat(m.machine.state().clusters().find("db")).isEmpty();
     }
 
     @Test
-    void when_a_hint_is_the_name_of_one_cluster_and_the_master_of_another_then_the_name_wins() {
+    void when_a_hint_is_the_first_master_of_one_of_two_clusters_that_have_it_then_it_is_ambiguous() {
         m.register("a", "db1:3306");
         m.register("b", "db2:3306");
         m.done(publish("a", "db2:3306"));
-        assertThat(m.machine.state().clusters().find("db2:3306").orElseThrow().alias())
-                .isEqualTo("b");
+        assertThatThrownBy(() -> m.machine.state().clusters().find("db2:3306"))
+                .isInstanceOf(AmbiguousAddressException.class);
     }
 
     @Test

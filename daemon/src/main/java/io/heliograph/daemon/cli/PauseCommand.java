@@ -3,7 +3,7 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -13,26 +13,37 @@ import picocli.CommandLine.Parameters;
 abstract class PauseCommand extends WriteCommand {
 
     private static final String DURATION = "Duration, from 1m to 30d, for example 2h.";
+    private static final String CLUSTER = "Alias of the server's cluster, if several monitor it.";
 
     /** Writes the pause of one cluster, or the group-wide pause if {@code alias} is null. */
     final int writePause(String method, @Nullable String alias, String body) {
         return write(method, (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/pause", body);
     }
 
-    /** Writes the maintenance of a server in every cluster that monitors it. */
-    final int writeMaintenance(String method, String server, String body) {
-        JsonNode clusters = api().get("/v1/clusters?server=" + ApiClient.encoded(server));
-        if (clusters.isEmpty()) {
+    /**
+     * Writes the maintenance of a server.
+     *
+     * @param alias null for the only cluster that monitors the server
+     */
+    final int writeMaintenance(String method, @Nullable String alias, String server, String body) {
+        String path = ClusterCommand.path(alias == null ? clusterOf(server) : alias);
+        return write(method, path + "/maintenance/" + ApiClient.encoded(server), body);
+    }
+
+    private String clusterOf(String server) {
+        List<String> aliases = api().get("/v1/clusters?server=" + ApiClient.encoded(server))
+                .valueStream()
+                .map(cluster -> cluster.path("alias").asText())
+                .toList();
+        if (aliases.isEmpty()) {
             throw CliException.refused(
                     "no monitored cluster has the server " + server + "; see heliograph cluster show");
         }
-        for (JsonNode cluster : clusters) {
-            write(
-                    method,
-                    ClusterCommand.path(cluster.path("alias").asText()) + "/maintenance/" + ApiClient.encoded(server),
-                    body);
+        if (aliases.size() > 1) {
+            throw CliException.refused(server + " matches " + aliases.size() + " clusters: "
+                    + String.join(", ", aliases) + "; name one with --cluster ALIAS");
         }
-        return ExitCodes.DONE;
+        return aliases.get(0);
     }
 
     @Override
@@ -87,6 +98,10 @@ abstract class PauseCommand extends WriteCommand {
         @Option(names = "--for", paramLabel = "TIME", required = true, description = DURATION)
         String duration = "";
 
+        @Option(names = "--cluster", paramLabel = "CLUSTER", description = CLUSTER)
+        @Nullable
+        String cluster;
+
         @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, shown by cluster show.")
         @Nullable
         String reason;
@@ -95,6 +110,7 @@ abstract class PauseCommand extends WriteCommand {
         public Integer call() {
             return writeMaintenance(
                     "PUT",
+                    cluster,
                     server,
                     new RequestBody().put("for", duration).put("reason", reason).text());
         }
@@ -117,8 +133,15 @@ abstract class PauseCommand extends WriteCommand {
         @Nullable
         String server;
 
+        @Option(names = "--cluster", paramLabel = "CLUSTER", description = CLUSTER)
+        @Nullable
+        String cluster;
+
         @Override
         public Integer call() {
+            if (cluster != null && server == null) {
+                throw CliException.usage("--cluster needs --server; to end a pause, run heliograph resume " + cluster);
+            }
             if (alias != null && server != null) {
                 throw CliException.usage("give either ALIAS or --server, not both");
             }
@@ -128,7 +151,7 @@ abstract class PauseCommand extends WriteCommand {
                 throw CliException.usage(
                         alias + " is no cluster; to end the maintenance of a server, use --server " + alias);
             }
-            return server == null ? writePause("DELETE", alias, "") : writeMaintenance("DELETE", server, "");
+            return server == null ? writePause("DELETE", alias, "") : writeMaintenance("DELETE", cluster, server, "");
         }
     }
 }

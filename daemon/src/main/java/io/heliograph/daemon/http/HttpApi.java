@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.orchestrator.OrchestratorClustersApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorInstancesApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorRaftApi;
+import io.heliograph.daemon.http.orchestrator.ReadGuard;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.AbortApi;
@@ -87,8 +88,9 @@ public final class HttpApi {
         new ReloadApi(reload).addTo(router);
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members).addTo(router);
-        new OrchestratorClustersApi(node, service, writes, topology).addTo(router);
-        new OrchestratorInstancesApi(node, topology).addTo(router);
+        Router guarded = router.guardedBy(new ReadGuard(node));
+        new OrchestratorClustersApi(node, service, writes, topology).addTo(guarded);
+        new OrchestratorInstancesApi(node, topology).addTo(guarded);
 
         Runnable endWaits = () -> {
             writes.end();

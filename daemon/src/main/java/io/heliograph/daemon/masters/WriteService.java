@@ -21,6 +21,7 @@ import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
+import io.heliograph.fsm.AmbiguousAddressException;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.DesiredState;
@@ -151,6 +152,8 @@ public final class WriteService {
     /**
      * Returns the alias of the cluster that a failover tool refers to. orchestrator passes the address of the old master for a cluster that has no alias
      * there, and may repeat the call after the failover.
+     *
+     * @throws AmbiguousAddressException if the address matches several clusters; so does every method that takes a hint
      */
     public String aliasOf(String given, HostPort next) {
         if (!isAddress(given)) {
@@ -164,14 +167,12 @@ public final class WriteService {
     }
 
     private String aliasAfterChange(String from, HostPort to) {
-        List<MasterChange> history = state.get().history().all();
-        for (int i = history.size() - 1; i >= 0; i--) {
-            MasterChange change = history.get(i);
-            if (change.from().toString().equals(from) && change.to().equals(canonical(to, change.alias()))) {
-                return change.alias();
-            }
-        }
-        return from;
+        Stream<String> changed = state.get().history().all().stream()
+                .filter(change -> state.get().clusters().get(change.alias()).isPresent())
+                .filter(change ->
+                        change.from().toString().equals(from) && change.to().equals(canonical(to, change.alias())))
+                .map(MasterChange::alias);
+        return AmbiguousAddressException.only(from, changed).orElse(from);
     }
 
     private boolean isAddress(String given) {

@@ -108,6 +108,16 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void when_two_clusters_monitor_a_server_then_its_maintenance_needs_the_cluster() {
+        server.respond(200, WRITTEN).respondAt("/v1/clusters", json("[{'alias':'a'},{'alias':'b'}]"));
+        run("maintenance db2:1 --for 2h")
+                .expectFailure(ExitCodes.REFUSED, "db2:1 matches 2 clusters: a, b; name one with --cluster ALIAS");
+        run("resume --server db2:1 --cluster b").expectDone(STATE);
+        assertThat(server.requests)
+                .containsExactly("GET /v1/clusters?server=db2%3A1", "DELETE /v1/clusters/b/maintenance/db2%3A1");
+    }
+
+    @Test
     void when_all_clusters_are_paused_and_resumed_then_the_resulting_pause_is_printed() {
         server.respond(200, json("{'revision':7,'changed':true,'pausedUntil':'T1'}"));
         run("pause --for 2h").expectDone("automatic failover of all clusters: paused until T1");

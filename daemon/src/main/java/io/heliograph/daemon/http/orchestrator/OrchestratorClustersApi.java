@@ -21,6 +21,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.AmbiguousAddressException;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
@@ -43,7 +44,6 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
     /** Every pause expires, so orchestrator's unlimited {@code disable-global-recoveries} gets the longest one. */
     private static final Duration LONGEST_PAUSE = Duration.ofDays(30);
 
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(2);
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
 
@@ -56,20 +56,20 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
                 .add("GET", "/api/cluster/alias/{hint}", one(this::instances))
                 .add("GET", "/api/masters", all(this::instance))
                 .add("GET", "/api/master/{hint}", one(this::instance))
-                .add("GET", "/api/audit-recovery", read(this::recoveries))
-                .add("GET", "/api/audit-recovery/{page}", read(this::recoveries))
-                .add("GET", "/api/audit-recovery/alias/{alias}", read(this::recoveries))
-                .add("GET", "/api/audit-recovery/alias/{alias}/{page}", read(this::recoveries))
+                .add("GET", "/api/audit-recovery", this::recoveries)
+                .add("GET", "/api/audit-recovery/{page}", this::recoveries)
+                .add("GET", "/api/audit-recovery/alias/{alias}", this::recoveries)
+                .add("GET", "/api/audit-recovery/alias/{alias}/{page}", this::recoveries)
                 .add("GET", "/api/submit-masters-to-kv-stores", RouteAccess.WRITE, this::submitAll)
                 .add("GET", "/api/submit-masters-to-kv-stores/{hint}", RouteAccess.WRITE, this::submit)
                 .add("GET", "/api/set-cluster-alias/{hint}", RouteAccess.WRITE, this::setAlias)
                 .add("GET", "/api/forget-cluster/{hint}", RouteAccess.WRITE, this::forget)
                 .add("GET", "/api/forget/{host}/{port}", this::forgetServer)
-                .add("GET", "/api/check-global-recoveries", read(request -> {
+                .add("GET", "/api/check-global-recoveries", request -> {
                     boolean isPaused = node.state().pausedUntil() > System.currentTimeMillis();
                     String word = isPaused ? "disabled" : "enabled";
                     return OrchestratorResponses.ok("Global recoveries " + word, TextNode.valueOf(word));
-                }))
+                })
                 .add(
                         "GET",
                         "/api/disable-global-recoveries",
@@ -101,29 +101,16 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         }
     }
 
-    /**
-     * Waits until this node has applied the leader's commit index, so that a client sees its own write on every node. Without a leader,
-     * the response shows this node's state.
-     */
-    private Router.Handler read(Router.Handler handler) {
-        return request -> {
-            node.log().catchUp(READ_TIMEOUT).handle((index, failure) -> index).join();
-            return node.caughtUp().getAsBoolean()
-                    ? handler.handle(request)
-                    : OrchestratorResponses.error("this node has not caught up with a leader since it started");
-        };
-    }
-
     private Router.Handler all(Function<RegisteredCluster, JsonNode> format) {
-        return read(request -> ApiResponse.list(node.state().clusters().all(), format));
+        return request -> ApiResponse.list(node.state().clusters().all(), format);
     }
 
     private Router.Handler one(Function<RegisteredCluster, JsonNode> format) {
-        return read(request -> node.state()
+        return request -> node.state()
                 .clusters()
                 .find(request.path("hint"))
                 .map(cluster -> ApiResponse.ok(format.apply(cluster)))
-                .orElseGet(() -> OrchestratorResponses.unknownCluster(request.path("hint"))));
+                .orElseGet(() -> OrchestratorResponses.unknownCluster(request.path("hint")));
     }
 
     /** As in orchestrator, the name of a cluster follows its master: scripts take it for the master's address. */
@@ -311,23 +298,17 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
-        List<String> clusters = node.state()
-                .clusters()
-                .monitoring(server)
-                .map(RegisteredCluster::alias)
-                .toList();
-        if (time == null || clusters.isEmpty()) {
+        String alias = AmbiguousAddressException.only(
+                        name, node.state().clusters().monitoring(server).map(RegisteredCluster::alias))
+                .orElse(null);
+        if (time == null || alias == null) {
             return OrchestratorResponses.error(
                     time == null ? "'" + text + "' " + Durations.HINT : "no monitored cluster has the server " + name);
         }
-        ApiResponse last = OrchestratorResponses.error("");
-        for (String alias : clusters) {
-            last = written(
-                    handler.commit(request, () -> writes.pause(alias, server, time, "")),
-                    OrchestratorInstancesApi.key(server),
-                    name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
-        }
-        return last;
+        return written(
+                handler.commit(request, () -> writes.pause(alias, server, time, "")),
+                OrchestratorInstancesApi.key(server),
+                name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
     }
 
     /** Always an error: hooks forget the dead master after a failover, possibly before the new one is published. */

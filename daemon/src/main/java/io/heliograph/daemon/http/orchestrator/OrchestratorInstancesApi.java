@@ -80,12 +80,8 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
         return clusterOf(hint).map(response).orElseGet(() -> OrchestratorResponses.unknownCluster(hint));
     }
 
-    /** By alias, master, or any monitored server. */
     private Optional<RegisteredCluster> clusterOf(String hint) {
-        return node.state().clusters().find(hint).or(() -> node.state().clusters().monitored().stream()
-                .filter(cluster -> cluster.monitoring().orElseThrow().servers().stream()
-                        .anyMatch(server -> server.toString().equals(hint)))
-                .findFirst());
+        return node.state().clusters().findByServer(hint);
     }
 
     private ApiResponse list(BiPredicate<HostPort, ObjectNode> filter) {
@@ -215,12 +211,12 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
      */
     private ApiResponse analysis(String hint) {
         ArrayNode list = Json.array();
-        for (RegisteredCluster cluster : node.state().clusters().monitored()) {
+        for (RegisteredCluster cluster : hint.isEmpty()
+                ? node.state().clusters().monitored()
+                : clusterOf(hint).stream().toList()) {
             ClusterStatus status = topology.status(cluster.alias()).orElse(null);
             String analysis = status == null ? null : ANALYSES.get(status.condition());
-            boolean isWanted =
-                    hint.isEmpty() || clusterOf(hint).filter(cluster::equals).isPresent();
-            if (status == null || analysis == null || !isWanted) {
+            if (status == null || analysis == null) {
                 continue;
             }
             HostPort master = cluster.master().address();

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.server;
 import io.heliograph.daemon.auth.AddressLimiter;
 import io.heliograph.daemon.auth.AuthenticatedCaller;
 import io.heliograph.daemon.auth.Caller;
+import io.heliograph.fsm.AmbiguousAddressException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
@@ -304,6 +305,10 @@ public final class RequestDispatcher extends Handler.Abstract {
         Throwable cause = HttpProblem.causeOf(failure);
         if (cause instanceof HttpProblem problem) {
             return problem.response();
+        }
+        if (cause instanceof AmbiguousAddressException ambiguous) {
+            Caller caller = RequestAuthorizer.callerOf(request).orElse(Caller.ANONYMOUS_ADMIN);
+            return ProblemKind.AMBIGUOUS_ADDRESS.response(ambiguous.describe(caller::mayChange));
         }
         LOG.error(
                 "Request failed: {} {}",

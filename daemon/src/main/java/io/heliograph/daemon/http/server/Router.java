@@ -76,7 +76,27 @@ public final class Router {
 
     private record Route(String method, List<String> pattern, RouteAccess access, Handler handler) {}
 
-    private final List<Route> routes = new ArrayList<>();
+    /** Wraps the handlers of routes that change nothing. */
+    public interface Guard {
+        Handler around(String pattern, Handler handler);
+    }
+
+    private final List<Route> routes;
+    private final Guard guard;
+
+    public Router() {
+        this(new ArrayList<>(), (pattern, handler) -> handler);
+    }
+
+    private Router(List<Route> routes, Guard guard) {
+        this.routes = routes;
+        this.guard = guard;
+    }
+
+    /** Returns a view that adds routes to this router, and guards each read, so that a new one cannot omit the check. */
+    public Router guardedBy(Guard reads) {
+        return new Router(routes, reads);
+    }
 
     /** Adds a route that requires the role {@code read} for GET, and {@code write} for other methods. */
     public Router add(String method, String pattern, Handler handler) {
@@ -84,7 +104,8 @@ public final class Router {
     }
 
     public Router add(String method, String pattern, RouteAccess access, Handler handler) {
-        routes.add(new Route(method, List.of(pattern.substring(1).split("/")), access, handler));
+        Handler guarded = access.changes() ? handler : guard.around(pattern, handler);
+        routes.add(new Route(method, List.of(pattern.substring(1).split("/")), access, guarded));
         return this;
     }
 

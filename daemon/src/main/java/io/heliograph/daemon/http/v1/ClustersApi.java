@@ -53,7 +53,7 @@ public record ClustersApi(
 
     /** Rejects a new cluster if the state is at its size limit. Changes of registered clusters are never rejected. */
     static void checkSpace(LocalNode node, String alias) {
-        if (node.state().clusters().find(alias).isEmpty()) {
+        if (node.state().clusters().get(alias).isEmpty()) {
             EntriesApi.checkSpace(node, alias.length());
         }
     }
@@ -85,11 +85,11 @@ public record ClustersApi(
         boolean register = Json.flag(body, "register");
         HostPort expected = Fields.optionalAddress(body, "expected").orElse(null);
         String reason = Fields.reason(body);
+        String known = service.aliasOf(alias, master);
         if (register) {
-            checkSpace(node, alias);
+            checkSpace(node, known);
         }
-        List<String> warnings =
-                Json.flag(body, "force") ? List.of() : publishCheck.check(service.aliasOf(alias, master), master);
+        List<String> warnings = Json.flag(body, "force") ? List.of() : publishCheck.check(known, master);
         String by = request.caller().nameInHistory();
         return writes.write(request, () -> {
             WriteOutcome outcome = service.publish(alias, master, register, expected, generation, reason, by);

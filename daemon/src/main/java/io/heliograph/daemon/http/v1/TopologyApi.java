@@ -39,8 +39,6 @@ import java.util.stream.Stream;
 /** The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by other tools. */
 public record TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
 
-    private static final Duration CATCH_UP = Duration.ofSeconds(2);
-
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
     private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
 
@@ -97,11 +95,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         ObjectNode body = Json.body(request.body(), List.of("master", "register", "generation"));
         HostPort master = Fields.address("master", Json.requiredText(body, "master"));
         // a node that is cut off, or has just started, knows neither which clusters are monitored nor their masters
-        boolean isCurrent = node.log()
-                .catchUp(CATCH_UP)
-                .handle((index, failure) -> failure == null)
-                .join();
-        if (!isCurrent) {
+        if (!node.tryCatchUp()) {
             return CompletableFuture.completedFuture(notAvailable());
         }
         String alias = service.aliasOf(request.path("alias"), master);

@@ -84,11 +84,16 @@ public record LocalNode(
      * @throws HttpProblem 503 if no leader responds in time
      */
     public void catchUp() {
-        if (!log.catchUp(CONSISTENT_READ_TIMEOUT)
-                .handle((index, failure) -> failure == null)
-                .join()) {
+        if (!tryCatchUp()) {
             throw new HttpProblem(ProblemKind.NOT_AVAILABLE, "this node cannot reach a leader; see heliograph status");
         }
+    }
+
+    /** As {@link #catchUp}, but returns false if no leader responds in time. */
+    public boolean tryCatchUp() {
+        return log.catchUp(CONSISTENT_READ_TIMEOUT)
+                .handle((index, failure) -> failure == null)
+                .join();
     }
 
     /** @throws HttpProblem 503 until this node has caught up with a leader after its start */

@@ -103,6 +103,64 @@ class OrchestratorApiTest {
                 .isEqualTo(500);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "GET, /api/master/db1",
+        "GET, /api/cluster-info/db1:3306",
+        "GET, /api/topology/db2:3306",
+        "GET, /api/problems/db2:3306",
+        "GET, /api/replication-analysis/db2:3306",
+        "GET, /api/instance/db2/3306",
+        "GET, /api/begin-downtime/db2/3306/me/reboot",
+        "GET, /api/submit-masters-to-kv-stores/db1:3306",
+        "GET, /api/set-cluster-alias/db1:3306?alias=x",
+        "GET, /api/forget-cluster/db1:3306",
+        "GET, /api/graceful-master-takeover/db1/3306",
+        "PUT, /v1/clusters/db1:3306",
+        "PUT, /v1/clusters/db1:3306/master",
+        "POST, /v1/clusters/db1:3306/promotion"
+    })
+    void when_an_address_matches_two_clusters_then_it_is_refused_with_their_aliases(String method, String path) {
+        for (String alias : List.of("orders-x", "shop")) {
+            node.state.setMaster(alias, "db1:3306");
+            node.monitor(alias, Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3306"), HostPort.parse("db2:3306")));
+        }
+        int appended = node.log.appended();
+
+        Reply reply = node.client.call(method, path, method.equals("GET") ? "" : "{\"master\":\"db2:3306\"}");
+
+        assertThat(reply.status()).isEqualTo(409);
+        assertThat(reply.json().path("detail").asText()).contains("orders-x, shop");
+        assertThat(node.log.appended()).isEqualTo(appended);
+    }
+
+    @Test
+    void when_a_node_has_no_leader_or_has_not_caught_up_then_no_monitoring_path_reports_its_state() {
+        node.state.setMaster("lab1", "db1:3311");
+        List<String> paths = List.of(
+                "problems",
+                "problems/lab1",
+                "replication-analysis",
+                "replication-analysis/lab1",
+                "topology/lab1",
+                "search/db1",
+                "all-instances",
+                "downtimed",
+                "instance/db1/3311",
+                "instance-replicas/db1/3311",
+                "check-global-recoveries");
+        assertThat(paths).allMatch(path -> node.client.get("/api/" + path).status() == 200);
+
+        node.caughtUp = false;
+        assertThat(paths).allMatch(path -> node.client.get("/api/" + path).status() == 500);
+        assertThat(node.client.get("/api/master/lab1").status()).isEqualTo(500);
+
+        node.caughtUp = true;
+        node.log.loseLeader();
+        assertThat(paths).allMatch(path -> node.client.get("/api/" + path).status() == 500);
+        assertThat(node.client.get("/api/master/lab1").status()).isEqualTo(200);
+    }
+
     private long pausedUntil(HostPort server) {
         return node.state
                 .machine()

@@ -122,7 +122,7 @@ class ProblemKindTest {
             case NOT_FOUND, UNKNOWN_CLUSTER, UNKNOWN_KEY, UNKNOWN_STORE, UNKNOWN_MEMBER, UNKNOWN_TOKEN -> 404;
             case METHOD_NOT_ALLOWED -> 405;
             case REQUEST_TIMEOUT -> 408;
-            case CONFLICT, NOT_PUBLISHED -> 409;
+            case CONFLICT, AMBIGUOUS_ADDRESS, NOT_PUBLISHED -> 409;
             case TOO_LARGE -> 413;
             case NOT_JSON -> 415;
             case NOT_HTTP -> 414;
@@ -151,6 +151,11 @@ class ProblemKindTest {
                     node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Sec-Fetch-Site", "cross-site")));
             case NOT_HTTP -> raw(node.port(), "GET /" + "x".repeat(20_000) + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
             case CONFLICT -> conflict();
+            case AMBIGUOUS_ADDRESS -> {
+                node.state.setMaster("a", "db1:1");
+                node.state.setMaster("b", "db1:1");
+                yield Response.of(node.client.call("PUT", "/v1/clusters/db1:1/master", "{\"master\":\"db2:1\"}"));
+            }
             case KEY_NOT_ALLOWED -> Response.of(node.client.call("PUT", "/v1/kv/vault/password", "{\"value\":\"1\"}"));
             case NOT_AUTHENTICATED, NOT_ALLOWED, TOO_MANY_FAILURES, SWITCHED_OFF -> atNodeWithAuthentication(kind);
             case STARTING, FAULT, REQUEST_TIMEOUT, NOT_PUBLISHED -> atServerWithOneRoute(kind);

@@ -305,6 +305,15 @@ public class RouteAccessTest {
     }
 
     @Test
+    void when_an_address_is_ambiguous_then_a_limited_token_is_told_only_its_own_aliases() {
+        node.state.setMaster("eu-shared", "db8:3306");
+        node.state.setMaster("payments", "db8:3306");
+        Reply reply =
+                node.client.call("GET", "/api/master/db8:3306", "", Map.of("Authorization", "Bearer hook.secret"));
+        assertThat(reply.body()).contains("eu-shared").doesNotContain("payments");
+    }
+
+    @Test
     void when_requests_without_a_credential_are_repeated_then_there_are_ten_audit_lines_a_minute() throws Exception {
         try (TestNode own = newNode();
                 LogLines lines = LogLines.of("io.heliograph.audit")) {

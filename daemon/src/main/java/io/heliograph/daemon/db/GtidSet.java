@@ -93,6 +93,20 @@ public final class GtidSet {
         return new GtidSet(some, null);
     }
 
+    /** Removes each MariaDB origin whose last sequence number is below that of {@code position} in the same domain. */
+    GtidSet notBefore(GtidSet position) {
+        Map<String, List<long[]>> rest = new HashMap<>(origins());
+        position.origins().forEach((origin, reached) -> {
+            String domain = origin.substring(0, origin.indexOf('-') + 1);
+            rest.entrySet().removeIf(each -> each.getKey().startsWith(domain) && last(each.getValue()) < last(reached));
+        });
+        return new GtidSet(rest, null);
+    }
+
+    private static long last(List<long[]> intervals) {
+        return intervals.stream().mapToLong(interval -> interval[1]).max().orElse(0);
+    }
+
     private Map<String, List<long[]>> origins() {
         Map<String, List<long[]>> known = origins;
         if (known == null) {

@@ -241,9 +241,13 @@ public record ServerStatus(
         return history.isEmpty() ? originated() : history.of(id);
     }
 
-    /** The transactions with this MariaDB server's {@code server_id} that the other server has, and this one lacks. Empty for MySQL. */
+    /**
+     * The transactions with this MariaDB server's {@code server_id} that the other server has, and this one lacks. Empty for MySQL. A server
+     * that was rebuilt from a backup lists none of its own transactions, but has those before its position.
+     */
     public GtidSet ownMissingFrom(ServerStatus other) {
-        return other.history.of(id).subtract(executed());
+        GtidSet missing = other.history.of(id).subtract(executed());
+        return everOriginated().isEmpty() ? missing.notBefore(position) : missing;
     }
 
     /** Replication lag behind the first source; -1 if unknown. */

@@ -352,6 +352,22 @@ class AdminConnectionsTest {
         assertThat(replica.source).isZero();
     }
 
+    /** A backup has the position, but does not list earlier masters. */
+    @Test
+    void when_a_former_master_was_rebuilt_from_a_backup_then_it_is_repointed() throws IOException {
+        start(true);
+        master.executed.put(2, 1L);
+        master.write();
+        replica.follow(null);
+        replica.executed.put(1, master.executed.get(1));
+        read(master);
+        read(replica);
+
+        succeed(replica, repoint(master));
+
+        assertThat(replica.source).isNotZero();
+    }
+
     @Test
     void when_the_source_is_unreachable_then_the_repointed_server_does_not_count_as_unreachable() throws IOException {
         start(true);

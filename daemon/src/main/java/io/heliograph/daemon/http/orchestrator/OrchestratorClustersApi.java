@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -16,6 +15,7 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.ReparentApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
@@ -40,9 +40,6 @@ import java.util.function.Function;
  * this node monitors its servers.
  */
 public record OrchestratorClustersApi(LocalNode node, WriteService writes, WriteHandler handler, Topology topology) {
-
-    /** Every pause expires, so orchestrator's unlimited {@code disable-global-recoveries} gets the longest one. */
-    private static final Duration LONGEST_PAUSE = Duration.ofDays(30);
 
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
@@ -74,7 +71,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
                         "GET",
                         "/api/disable-global-recoveries",
                         RouteAccess.WRITE,
-                        request -> pauseAll(request, LONGEST_PAUSE, "Globally disabled recoveries"))
+                        request -> pauseAll(request, PausesApi.LONGEST, "Globally disabled recoveries"))
                 .add(
                         "GET",
                         "/api/enable-global-recoveries",
@@ -291,7 +288,12 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         String name = request.path("host") + ":" + request.path("port");
         boolean isEnd = request.path("owner").isEmpty();
         String text = request.path("duration").isEmpty() ? "1h" : request.path("duration");
-        Duration time = isEnd ? Duration.ZERO : Durations.parse(text).orElse(null);
+        Duration time;
+        try {
+            time = isEnd ? Duration.ZERO : PausesApi.parseDuration(text);
+        } catch (IllegalArgumentException e) {
+            return OrchestratorResponses.error("the duration " + e.getMessage());
+        }
         HostPort server;
         try {
             server = HostPort.parse(name);
@@ -301,9 +303,8 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         String alias = AmbiguousAddressException.only(
                         name, node.state().clusters().monitoring(server).map(RegisteredCluster::alias))
                 .orElse(null);
-        if (time == null || alias == null) {
-            return OrchestratorResponses.error(
-                    time == null ? "'" + text + "' " + Durations.HINT : "no monitored cluster has the server " + name);
+        if (alias == null) {
+            return OrchestratorResponses.error("no monitored cluster has the server " + name);
         }
         return written(
                 handler.commit(request, () -> writes.pause(alias, server, time, "")),

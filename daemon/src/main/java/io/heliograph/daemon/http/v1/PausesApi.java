@@ -5,6 +5,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -21,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json) {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
-    private static final Duration LONGEST = Duration.ofDays(30);
+
+    /** Every pause expires, also orchestrator's unlimited {@code disable-global-recoveries}. */
+    public static final Duration LONGEST = Duration.ofDays(30);
+
     private static final Duration EXCLUSION_TIMEOUT = Duration.ofSeconds(5);
 
     public void addTo(Router router) {
@@ -93,10 +97,18 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     }
 
     private static Duration duration(ObjectNode body) {
-        String text = Json.requiredText(body, "for");
+        return HttpProblem.valid("the field for ", () -> parseDuration(Json.requiredText(body, "for")));
+    }
+
+    /**
+     * Parses the length of a pause or a maintenance.
+     *
+     * @throws IllegalArgumentException with a message that continues the name of the field
+     */
+    public static Duration parseDuration(String text) {
         return Durations.parse(text)
                 .filter(time -> time.compareTo(SHORTEST) >= 0 && time.compareTo(LONGEST) <= 0)
-                .orElseThrow(
-                        () -> Fields.invalid("for", "should be a time from 1m to 30d, such as 2h, not '" + text + "'"));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "should be a time from 1m to 30d, such as 2h, not '" + text + "'"));
     }
 }

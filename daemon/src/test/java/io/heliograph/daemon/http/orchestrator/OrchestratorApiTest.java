@@ -97,10 +97,15 @@ class OrchestratorApiTest {
         assertThat(pausedUntil(replica)).isZero();
         assertThat(node.client.get("/api/begin-downtime/db3/3311/me/reboot").status())
                 .isEqualTo(500);
-        assertThat(node.client
-                        .get("/api/begin-downtime/db2/3311/me/reboot/soon")
-                        .status())
-                .isEqualTo(500);
+        for (String duration : List.of("soon", "0s", "31d", "999999999d")) {
+            assertThat(node.client
+                            .get("/api/begin-downtime/db2/3311/me/reboot/" + duration)
+                            .json()
+                            .path("Message")
+                            .asText())
+                    .isEqualTo("the duration should be a time from 1m to 30d, such as 2h, not '" + duration + "'");
+        }
+        assertThat(pausedUntil(replica)).isZero();
     }
 
     @ParameterizedTest

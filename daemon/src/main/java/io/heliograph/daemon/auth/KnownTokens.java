@@ -65,7 +65,7 @@ public final class KnownTokens implements Supplier<Tokens> {
         return new Tokens(all, ofFile.certificates());
     }
 
-    /** Empty if a newer version created a token that this one does not understand. */
+    /** Empty if another version created a token that this one does not accept. */
     private static Optional<Token> token(AccessToken token) {
         try {
             SecretHash hash = SecretHash.parse(token.hash());

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.auth;
 
+import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +31,44 @@ public record Tokens(Map<String, Token> tokens, Map<String, Caller> certificates
      * @param expiresAt expiry time in milliseconds since the Unix epoch; 0 for never
      */
     public record Token(Role role, SecretHash hash, List<String> clusters, long expiresAt) {
+        /** @throws IllegalArgumentException as {@link #checkClusters} */
+        public Token {
+            checkClusters(role, clusters);
+        }
+
         public Token(Role role, SecretHash hash) {
             this(role, hash, List.of(), 0);
         }
 
         public boolean isExpired(long now) {
             return expiresAt != 0 && expiresAt <= now;
+        }
+    }
+
+    /**
+     * Checks the clusters that a token is limited to. An admin cannot be limited: it decides where the nodes log in, and creates tokens.
+     *
+     * @throws IllegalArgumentException with a message that continues the name of the option or field
+     */
+    public static void checkClusters(Role role, List<String> clusters) {
+        if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(Tokens::isClusterPattern)) {
+            throw new IllegalArgumentException("should be an alias, or an alias prefix followed by *, at most "
+                    + AccessToken.MAX_CLUSTERS + " of them");
+        }
+        if (role == Role.ADMIN && !clusters.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "cannot limit the role admin, which controls the databases of all clusters;"
+                            + " use the role write, which can acknowledge, pause and switch over");
+        }
+    }
+
+    private static boolean isClusterPattern(String text) {
+        String alias = text.endsWith("*") ? text.substring(0, text.length() - 1) : text;
+        try {
+            Command.checkAlias(alias);
+            return !alias.contains("*");
+        } catch (IllegalArgumentException e) {
+            return false;
         }
     }
 

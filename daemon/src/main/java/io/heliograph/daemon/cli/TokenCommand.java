@@ -79,7 +79,8 @@ final class TokenCommand implements Callable<Integer> {
         @Option(
                 names = "--cluster",
                 paramLabel = "ALIAS",
-                description = "Restrict writes to this cluster, or to an alias prefix such as orders-*. Repeatable.")
+                description =
+                        "Limit a write token to this cluster, or to an alias prefix such as orders-*. Repeatable.")
         List<String> clusters = List.of();
 
         @Option(
@@ -112,8 +113,10 @@ final class TokenCommand implements Callable<Integer> {
             } catch (IllegalArgumentException e) {
                 throw CliException.usage(String.valueOf(e.getMessage()));
             }
-            if (!clusters.stream().allMatch(TokensFile::isClusterPattern)) {
-                throw CliException.usage("--cluster " + TokensFile.CLUSTER_PATTERN_HINT);
+            try {
+                Tokens.checkClusters(given, clusters);
+            } catch (IllegalArgumentException e) {
+                throw CliException.usage("--cluster " + e.getMessage());
             }
             String secret = passwordFile == null ? SecretHash.generate() : password(passwordFile);
             SecretHash hash = passwordFile == null ? SecretHash.ofGenerated(secret) : SecretHash.ofPassword(secret);

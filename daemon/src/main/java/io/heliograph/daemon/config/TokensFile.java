@@ -1,6 +1,5 @@
 package io.heliograph.daemon.config;
 
-import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.auth.SecretHash;
@@ -31,9 +30,6 @@ import java.util.stream.Collectors;
 public final class TokensFile {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,64}");
-
-    /** End of the error message for a text that fails {@link #isClusterPattern}. */
-    public static final String CLUSTER_PATTERN_HINT = "should be an alias, or an alias prefix followed by *";
 
     private TokensFile() {}
 
@@ -103,26 +99,20 @@ public final class TokensFile {
         }
     }
 
-    /** Whether the text is an alias, or an alias prefix followed by {@code *}. */
-    public static boolean isClusterPattern(String text) {
-        String alias = text.endsWith("*") ? text.substring(0, text.length() - 1) : text;
-        try {
-            Command.checkAlias(alias);
-            return !alias.contains("*");
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
-    }
-
     private static Optional<Token> token(String name, Section section) {
         Optional<Role> role = role(section);
         String text = section.required("hash");
-        boolean isLimited = section.has("clusters");
         List<String> clusters = section.texts("clusters", "");
-        if (isLimited && (clusters.isEmpty() || !clusters.stream().allMatch(TokensFile::isClusterPattern))) {
-            section.problem("clusters", CLUSTER_PATTERN_HINT);
+        if (section.has("clusters") && clusters.isEmpty()) {
+            section.problem("clusters", "should be an alias or a list of them; omit it to allow all clusters");
         }
         section.done();
+        try {
+            role.ifPresent(given -> Tokens.checkClusters(given, clusters));
+        } catch (IllegalArgumentException e) {
+            section.problem("clusters", String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
         try {
             checkName(name);
             SecretHash hash = SecretHash.parse(text);

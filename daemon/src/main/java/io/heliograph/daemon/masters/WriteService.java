@@ -43,6 +43,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +55,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -208,6 +210,53 @@ public final class WriteService {
         return samePort.stream()
                 .filter(each -> own.isPresent() && own.equals(found.get(each.host())))
                 .findFirst();
+    }
+
+    /**
+     * Finds a cluster that has this server as its master or monitors it, by host name or IP address. Blocks for at most
+     * {@link #RESOLVE_TIMEOUT}; a host that is not resolved by then is compared by name only.
+     *
+     * @param own the result is empty if the server also belongs to this cluster
+     * @param others the aliases to search
+     */
+    public Optional<String> findOtherOwner(String own, HostPort server, Predicate<String> others) {
+        ClusterRegistry clusters = state.get().clusters();
+        if (clusters.get(own).stream()
+                .flatMap(cluster -> hostsOf(cluster, server.port()))
+                .anyMatch(server.host()::equals)) {
+            return Optional.empty();
+        }
+        // the addresses of masters are in the state, which saves a lookup for each cluster that is not monitored
+        Stream<String> monitored = clusters.monitored().stream().flatMap(cluster -> hostsOf(cluster, server.port()));
+        Map<String, Optional<ResolvedAddresses>> resolved = resolver.resolve(
+                Stream.concat(Stream.of(server.host()), monitored).toList(), RESOLVE_TIMEOUT);
+        Function<String, Stream<String>> names = host -> Stream.concat(
+                Stream.of(withoutDot(host).toLowerCase(Locale.ROOT)),
+                resolved.getOrDefault(host, Optional.empty()).stream().flatMap(at -> Stream.of(at.ipv4(), at.ipv6())));
+        List<String> wanted =
+                names.apply(server.host()).filter(name -> !name.isEmpty()).toList();
+        List<String> owners = clusters.all().stream()
+                .filter(cluster ->
+                        hostsOf(cluster, server.port()).flatMap(names).anyMatch(wanted::contains))
+                .map(RegisteredCluster::alias)
+                .toList();
+        return owners.contains(own)
+                ? Optional.empty()
+                : owners.stream().filter(others).findFirst();
+    }
+
+    /** The hosts of a cluster's servers with this port, and the published IP addresses if the master is one of them. */
+    private static Stream<String> hostsOf(RegisteredCluster cluster, int port) {
+        Master master = cluster.master();
+        return Stream.concat(
+                        master.address().port() == port
+                                ? Stream.of(master.address().host(), master.ipv4(), master.ipv6())
+                                : Stream.of(),
+                        cluster.monitoring().stream()
+                                .flatMap(monitoring -> monitoring.servers().stream())
+                                .filter(each -> each.port() == port)
+                                .map(HostPort::host))
+                .filter(host -> !host.isEmpty());
     }
 
     /** A fully qualified domain name may end with a dot. */

@@ -63,6 +63,19 @@ class TokenCommandTest {
     }
 
     @Test
+    void when_an_admin_is_limited_to_clusters_then_the_command_and_the_file_are_rejected() throws Exception {
+        token("create", "team", "--role", "admin", "--cluster", "orders")
+                .expectFailure(ExitCodes.USAGE, "--cluster cannot limit the role admin");
+        assertThat(file()).doesNotExist();
+
+        assertThat(token("create", "team", "--role", "write", "--cluster", "orders")
+                        .exitCode())
+                .isZero();
+        Files.writeString(file(), Files.readString(file()).replace("role: write", "role: admin"));
+        token("list").expectFailure(ExitCodes.USAGE, "clusters: cannot limit the role admin");
+    }
+
+    @Test
     void when_no_tokens_file_is_named_then_the_group_gets_the_token() throws Exception {
         try (TestNode node = TestNode.alone()) {
             String url = "http://127.0.0.1:" + node.port();

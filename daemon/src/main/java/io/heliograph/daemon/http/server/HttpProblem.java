@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.server;
 
+import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.kv.ErrorMessages;
 import java.time.Duration;
@@ -54,6 +55,17 @@ public final class HttpProblem extends RuntimeException {
         return new HttpProblem(ProblemKind.CONFLICT, detail);
     }
 
+    /**
+     * A {@link ProblemKind#NOT_ALLOWED} for a caller that is limited to some clusters.
+     *
+     * @param suffix follows the list of these clusters
+     */
+    public static HttpProblem outsideClusters(Caller caller, String suffix) {
+        return new HttpProblem(
+                ProblemKind.NOT_ALLOWED,
+                caller.name() + " may change only " + String.join(", ", caller.clusters()) + suffix);
+    }
+
     /** Unwraps the exception that a future adds. */
     public static Throwable causeOf(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -81,11 +93,11 @@ public final class HttpProblem extends RuntimeException {
         }
     }
 
-    /** As {@link #valid}, for a check that returns nothing. Returns the text. */
-    public static String checked(String prefix, String text, Consumer<String> check) {
+    /** As {@link #valid}, for a check that returns nothing. Returns the value. */
+    public static <T> T checked(String prefix, T value, Consumer<T> check) {
         return valid(prefix, () -> {
-            check.accept(text);
-            return text;
+            check.accept(value);
+            return value;
         });
     }
 

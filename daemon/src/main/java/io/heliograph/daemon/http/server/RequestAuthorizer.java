@@ -9,9 +9,11 @@ import io.heliograph.daemon.config.Configuration;
 import java.security.cert.X509Certificate;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
+import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
@@ -99,20 +101,29 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
     }
 
     /**
-     * Prevents cross-site request forgery: browsers add stored passwords to requests from pages of other sites, too. They send
-     * {@code Sec-Fetch-Site} only over HTTPS and to loopback, but {@code Origin} with every POST. A proxy can change
-     * {@code Host}, with which the origin is compared.
+     * Prevents cross-site request forgery: browsers add stored passwords to requests from pages of other sites, too. A browser must
+     * prove that the request comes from this node's own page. It sends {@code Sec-Fetch-Site} only over HTTPS and to loopback, where
+     * {@code none} can be a link in a mail, and {@code Origin} with every method but GET. A GET over plain HTTP may have neither, but no
+     * page can change its {@code User-Agent} without a CORS preflight (Fetch Standard, "CORS-safelisted request-header").
      */
     private static void checkSameSite(Request request) {
-        String site = request.getHeaders().get("Sec-Fetch-Site");
-        String origin = request.getHeaders().get(HttpHeader.ORIGIN);
-        boolean isOtherOrigin = site == null
-                && origin != null
-                && !origin.substring(origin.indexOf("//") + 1)
-                        .equalsIgnoreCase("/" + request.getHeaders().get(HttpHeader.HOST));
-        if (isOtherOrigin || (site != null && !site.equals("same-origin") && !site.equals("none"))) {
+        HttpFields headers = request.getHeaders();
+        String site = headers.get("Sec-Fetch-Site");
+        String origin = headers.get(HttpHeader.ORIGIN);
+        String agent = Objects.requireNonNullElse(headers.get(HttpHeader.USER_AGENT), "");
+        boolean isAllowed;
+        if (site != null) {
+            isAllowed = site.equals("same-origin");
+        } else if (origin != null) {
+            isAllowed = origin.substring(origin.indexOf("//") + 1).equalsIgnoreCase("/" + headers.get(HttpHeader.HOST));
+        } else {
+            boolean isBrowser = agent.startsWith("Mozilla/") && !agent.contains("PowerShell/");
+            isAllowed = !isBrowser && !headers.contains(HttpHeader.REFERER);
+        }
+        if (!isAllowed) {
             throw new HttpProblem(
-                    ProblemKind.OTHER_SITE, "a page of another site sent this request; use this node's own page");
+                    ProblemKind.OTHER_SITE,
+                    "a browser sent this request, possibly for a page of another site; use this node's own page");
         }
     }
 

@@ -271,9 +271,7 @@ public final class RequestDispatcher extends Handler.Abstract {
     /** A token restricted to some clusters may only use paths that name one, so new paths are denied by default. */
     private static void checkCluster(Caller caller, Map<String, String> path) {
         if (!caller.mayChange(path.getOrDefault("alias", ":"))) {
-            throw new HttpProblem(
-                    ProblemKind.NOT_ALLOWED,
-                    caller.name() + " may change only " + String.join(", ", caller.clusters()) + ", by their alias");
+            throw HttpProblem.outsideClusters(caller, ", by their alias");
         }
     }
 

@@ -8,7 +8,6 @@ import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
@@ -70,6 +69,21 @@ public record ClustersApi(
         }
     }
 
+    /**
+     * Keeps a limited token from naming a server of another cluster as the master of its own. Blocks while host names are resolved.
+     *
+     * @throws HttpProblem 403 if the server belongs to a cluster that the caller may not change, and not to this one
+     */
+    static void checkOwnership(ApiRequest request, WriteService service, String alias, HostPort server) {
+        Caller caller = request.caller();
+        if (!caller.clusters().isEmpty()) {
+            service.findOtherOwner(alias, server, other -> !caller.mayChange(other))
+                    .ifPresent(other -> {
+                        throw HttpProblem.outsideClusters(caller, ", and " + server + " is a server of " + other);
+                    });
+        }
+    }
+
     static String notMonitored(String alias) {
         return "the cluster '" + alias
                 + "' is not monitored; name its master and its replicas with heliograph cluster configure " + alias
@@ -92,6 +106,7 @@ public record ClustersApi(
         List<String> warnings = Json.flag(body, "force") ? List.of() : publishCheck.check(known, master);
         String by = request.caller().nameInHistory();
         return writes.write(request, () -> {
+            checkOwnership(request, service, alias, master);
             WriteOutcome outcome = service.publish(alias, master, register, expected, generation, reason, by);
             return outcome instanceof WriteOutcome.Committed done ? done.with(warnings) : outcome;
         });
@@ -102,11 +117,8 @@ public record ClustersApi(
         String to = Json.requiredText(Json.body(request.body(), List.of("alias")), "alias");
         HttpProblem.checked("the field alias: ", to, Command::checkAlias);
         // the router has checked only the current alias against the clusters of the token
-        Caller caller = request.caller();
-        if (!caller.mayChange(to)) {
-            throw new HttpProblem(
-                    ProblemKind.NOT_ALLOWED,
-                    caller.name() + " may change only " + String.join(", ", caller.clusters()) + ", not " + to);
+        if (!request.caller().mayChange(to)) {
+            throw HttpProblem.outsideClusters(request.caller(), ", not " + to);
         }
         return writes.write(request, () -> service.rename(alias, to));
     }

@@ -69,6 +69,7 @@ public record SettingsApi(
             checkNew(alias, master, patch);
         }
         return write(request, alias, () -> {
+            ClustersApi.checkOwnership(request, service, alias, master);
             WriteOutcome outcome = service.add(alias, master, unresolvedOk);
             if (!(outcome instanceof WriteOutcome.Committed added)) {
                 return outcome;

@@ -109,10 +109,7 @@ public final class TokensApi {
         Role role = Role.of(Json.requiredText(body, "role"))
                 .orElseThrow(() -> HttpProblem.badRequest("role should be read, write or admin"));
         List<String> clusters = Json.texts(body, "clusters");
-        if (clusters.size() > AccessToken.MAX_CLUSTERS || !clusters.stream().allMatch(TokensFile::isClusterPattern)) {
-            throw HttpProblem.badRequest("the field clusters " + TokensFile.CLUSTER_PATTERN_HINT + ", at most "
-                    + AccessToken.MAX_CLUSTERS + " of them");
-        }
+        HttpProblem.checked("the field clusters ", clusters, given -> Tokens.checkClusters(role, given));
         long now = clock.millis();
         long expiresAt = Json.text(body, "expiresIn")
                 .map(text -> now
@@ -183,6 +180,6 @@ public final class TokensApi {
 
     /** Whether this is an admin token that can always create others. */
     private boolean isAdmin(@Nullable Token token) {
-        return token != null && token.role() == Role.ADMIN && token.clusters().isEmpty() && token.expiresAt() == 0;
+        return token != null && token.role() == Role.ADMIN && token.expiresAt() == 0;
     }
 }

@@ -100,6 +100,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         }
         String alias = service.aliasOf(request.path("alias"), master);
         Monitoring monitoring = monitored(alias);
+        ClustersApi.checkOwnership(request, service, alias, master);
         long generation = Fields.generation(body);
         if (!topology.kinds().contains(monitoring.kind())) {
             throw new HttpProblem(

@@ -501,7 +501,7 @@ paths:
               properties:
                 name: { type: string }
                 role: { enum: [read, write, admin] }
-                clusters: { type: array, minItems: 1, items: { type: string }, description: "Aliases, or prefixes that end with *; without this field, the token can change all clusters." }
+                clusters: { type: array, minItems: 1, items: { type: string }, description: "Aliases, or prefixes that end with *; without this field, the token can change all clusters. Not with the role admin." }
                 expiresIn: { type: string, description: "For example 90d; without this field, it does not expire." }
                 hash: { type: string, description: "As in a tokens file. Without it, the node creates the secret." }
               required: [name, role]

@@ -18,6 +18,7 @@ import io.heliograph.kv.WriteSet;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.FreePorts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.List;
@@ -182,8 +183,7 @@ public class RouteAccessTest {
         Reply reply = node.client.call(
                 "PUT", "/v1/kv/some/key", "{\"value\":\"1\"}", Map.of("Authorization", "Bearer writer.secret"));
         assertThat(reply.status()).as(reply.body()).isEqualTo(200);
-        String basic =
-                Base64.getEncoder().encodeToString("writer:secret".getBytes(java.nio.charset.StandardCharsets.UTF_8));
+        String basic = Base64.getEncoder().encodeToString("writer:secret".getBytes(StandardCharsets.UTF_8));
         assertThat(node.client
                         .call("GET", "/api/submit-masters-to-kv-stores", "", Map.of("Authorization", "Basic " + basic))
                         .status())
@@ -207,6 +207,55 @@ public class RouteAccessTest {
         assertThat(node.client.call("POST", "/v1/submit", "", own).status()).isEqualTo(200);
     }
 
+    /** Over plain HTTP, an image or a link with {@code no-referrer} has no header that names the site. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            User-Agent     | Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0
+            Referer        | http://attacker.example/
+            Origin         | null
+            Sec-Fetch-Site | same-site
+            Sec-Fetch-Site | none
+            """)
+    void when_a_browser_does_not_prove_its_origin_then_no_route_changes_state(String header, String value)
+            throws Exception {
+        String saved = Base64.getEncoder().encodeToString("boss:secret".getBytes(StandardCharsets.UTF_8));
+        Map<String, String> headers = Map.of(header, value, "Authorization", "Basic " + saved);
+        try (TestNode open = TestNode.alone()) {
+            for (TestNode target : List.of(node, open)) {
+                assertThat(target.routes())
+                        .filteredOn(route -> route.access().changes())
+                        .isNotEmpty()
+                        .allSatisfy(route -> assertThat(target.client
+                                        .call(route.method(), example(route.pattern()), "", headers)
+                                        .body())
+                                .contains(":other-site"));
+                assertThat(target.client
+                                .call("GET", "/api/clusters", "", headers)
+                                .status())
+                        .isEqualTo(200);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "curl/8.5.0",
+                "Go-http-client/1.1",
+                "python-requests/2.32.3",
+                "Mozilla/5.0 (Windows NT; Windows NT 10.0; en-US) WindowsPowerShell/5.1.19041.4648"
+            })
+    void when_a_script_sends_a_get_then_it_can_change_state(String agent) {
+        Map<String, String> headers = Map.of("User-Agent", agent, "Authorization", "Bearer writer.secret");
+        assertThat(node.client
+                        .call("GET", "/api/submit-masters-to-kv-stores", "", headers)
+                        .status())
+                .isEqualTo(200);
+    }
+
     @Test
     void when_the_page_of_another_origin_sends_a_request_then_it_cannot_change_state() throws Exception {
         String own = "127.0.0.1:" + node.port();
@@ -218,8 +267,8 @@ public class RouteAccessTest {
     }
 
     private String submitFrom(String host, String origin) throws IOException {
-        return node.client.raw("POST /v1/submit HTTP/1.1\r\nHost: " + host + "\r\nOrigin: " + origin
-                + "\r\nAuthorization: Bearer boss.secret\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+        return node.client.raw("POST /v1/submit HTTP/1.1\r\nHost: " + host + "\r\nUser-Agent: Mozilla/5.0\r\nOrigin: "
+                + origin + "\r\nAuthorization: Bearer boss.secret\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
     }
 
     @Test

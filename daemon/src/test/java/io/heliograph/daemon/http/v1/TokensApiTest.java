@@ -2,6 +2,8 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.auth.SecretHash;
@@ -12,6 +14,7 @@ import io.heliograph.daemon.http.TestNode;
 import io.heliograph.testing.FreePorts;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
@@ -87,7 +90,6 @@ class TokensApiTest {
         assertThat(call("DELETE", "/v1/tokens/admin", ADMINS, "").detail())
                 .contains("the only token that can always create others");
         create("{\"name\":\"soon\",\"role\":\"admin\",\"expiresIn\":\"1h\"}");
-        create("{\"name\":\"some\",\"role\":\"admin\",\"clusters\":[\"orders\"]}");
         assertThat(call("DELETE", "/v1/tokens/admin", ADMINS, "").status()).isEqualTo(409);
         String second = create("{\"name\":\"alice\",\"role\":\"admin\"}")
                 .json()
@@ -98,10 +100,19 @@ class TokensApiTest {
         assertThat(call("DELETE", "/v1/tokens/admin", second, "").status()).isEqualTo(200);
         assertThat(call("GET", "/v1/tokens", ADMINS, "").status()).isEqualTo(401);
         assertThat(call("GET", "/v1/tokens", second, "").json().findValuesAsText("name"))
-                .containsExactly("alice", "some", "soon");
+                .containsExactly("alice", "soon");
         Token rotated = new Token(Role.ADMIN, SecretHash.ofGenerated("new"));
         node.tokensFile = new Tokens(Map.of("admin", rotated), Map.of());
         assertThat(call("GET", "/v1/tokens", "admin.new", "").status()).isEqualTo(200);
+    }
+
+    @Test
+    void when_the_state_has_an_admin_that_is_limited_to_clusters_then_it_cannot_log_in() {
+        String hash = SecretHash.ofGenerated("secret").toString();
+        node.commit(new Command.CreateToken(new AccessToken("team", "admin", List.of("orders"), hash, "", 0, 0)));
+
+        assertThat(call("GET", "/v1/tokens", "team.secret", "").status()).isEqualTo(401);
+        assertThat(call("DELETE", "/v1/tokens/team", ADMINS, "").status()).isEqualTo(200);
     }
 
     /** The token may have been revoked meanwhile. */
@@ -132,6 +143,7 @@ class TokensApiTest {
         for (String wrong : new String[] {
             "\"name\":\"a b\",\"role\":\"read\"",
             "\"name\":\"a\",\"role\":\"root\"",
+            "\"name\":\"a\",\"role\":\"admin\",\"clusters\":[\"orders\"]",
             "\"name\":\"a\",\"role\":\"write\",\"clusters\":[]",
             "\"name\":\"a\",\"role\":\"write\",\"clusters\":\"orders\"",
             "\"name\":\"a\",\"role\":\"write\",\"clusters\":[\"*\"]",

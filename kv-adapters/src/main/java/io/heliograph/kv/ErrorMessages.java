@@ -1,6 +1,8 @@
 package io.heliograph.kv;
 
 import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Turns exceptions of client libraries into the one-line messages of {@link StoreResult}. */
 public final class ErrorMessages {
@@ -16,11 +18,16 @@ public final class ErrorMessages {
      * @return one line of at most 400 characters
      */
     public static String oneLine(Throwable failure) {
+        return oneLine(failure, Throwable::getMessage);
+    }
+
+    /** As {@link #oneLine(Throwable)}, with the message that a function gives for each exception; null for the name of its class. */
+    public static String oneLine(Throwable failure, Function<Throwable, @Nullable String> messages) {
         StringBuilder line = new StringBuilder();
         int depth = 0;
         for (Throwable cause = failure; cause != null && depth < MAX_DEPTH; cause = cause.getCause()) {
             String message = Objects.requireNonNullElse(
-                    cause.getMessage(), cause.getClass().getSimpleName());
+                    messages.apply(cause), cause.getClass().getSimpleName());
             if (line.indexOf(message) < 0) {
                 line.append(line.length() == 0 ? "" : ": ").append(message);
             }

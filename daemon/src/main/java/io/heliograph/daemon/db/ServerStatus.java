@@ -105,7 +105,7 @@ public record ServerStatus(
      * @param isApplying whether the applier (SQL) thread is running
      * @param lagSeconds replication lag as the replica reports it; -1 if unknown
      * @param retrieved the transactions that the receiver has written to the relay log
-     * @param error the last error of the receiver or applier; empty if none is reported
+     * @param error the last error of the receiver or applier, by kind and number, without the server's message; empty if there is none
      */
     public record Source(
             String id,
@@ -118,9 +118,9 @@ public record ServerStatus(
             @JsonIgnore GtidSet retrieved,
             String error) {
 
-        private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("This was attempt (\\d+)/\\1,");
+        private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("attempt (\\d+)/\\1\\b");
         private static final Pattern MARIADB_RETRIES =
-                Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9}) ");
+                Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9})");
 
         /** The JSON between nodes omits {@code retrieved}. */
         public Source {

@@ -205,7 +205,8 @@ class ReparentFaultsIT extends ReparentFixture {
             assertThat(second.body().path("blockers").findValuesAsText("name")).contains("switchover-running");
             assertThat(first.join().body().path("detail").asText())
                     .startsWith("aborted: " + address(1) + " does not become read-only, because connection")
-                    .contains("insert into slow");
+                    .contains("has run a statement")
+                    .doesNotContain("insert into slow");
             application.awaitWrites(20);
             assertThat(master()).isEqualTo(1);
             assertThat(slow).as("the statement").isNotDone();

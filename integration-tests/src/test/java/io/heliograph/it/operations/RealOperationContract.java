@@ -107,4 +107,46 @@ abstract class RealOperationContract extends OperationContract {
             real().run(1, "set global autocommit = 1, global sql_mode = default");
         }
     }
+
+    @Test
+    void when_create_user_fails_on_a_replica_then_its_status_has_the_error_number_but_not_the_password() {
+        real().administer(2, "create user clerk");
+        try {
+            real().run(1, "create user clerk identified by 'Tr0ub4dor''\"3'");
+            expectApplierError("Operation on a user failed (error 1396)", "Tr0ub4dor", "clerk");
+        } finally {
+            real().administer(1, "drop user if exists clerk");
+            real().administer(2, "drop user clerk");
+        }
+    }
+
+    @Test
+    void when_a_key_is_duplicate_on_a_replica_then_its_status_has_the_error_number_but_not_the_row() {
+        String insert = "insert into customers values ('ann.o''hara@example.com')";
+        real().administer(1, "create table customers (mail varchar(50) primary key)");
+        real().administer(2, "create table customers (mail varchar(50) primary key)");
+        real().administer(2, insert);
+        real().run(1, insert);
+
+        expectApplierError("Duplicate entry (error 1062)", "hara", "customers");
+    }
+
+    private void expectApplierError(String error, String... data) {
+        servers.eventually(() -> assertThat(source(2).isApplying()).isFalse());
+        assertThat(servers.read(2).toString()).doesNotContain(data);
+        assertThat(source(2).error()).isEqualTo(error);
+        assertThat(servers.read(2).promotionBlockers()).contains("has an applier error: " + error);
+    }
+
+    @Test
+    void when_a_statement_blocks_a_demotion_then_the_error_names_its_connection_but_not_its_text() {
+        servers.beginLongStatement(1);
+        try {
+            assertThat(run(1, new Operation.Demote()).message())
+                    .matches("connection \\d+ \\(" + MariaDbReplicas.APPLICATION
+                            + "@\\S+\\) has run a statement for \\d+ s");
+        } finally {
+            succeed(1, new Operation.Fence());
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package io.heliograph.kv.jdbc;
 
-import io.heliograph.kv.ErrorMessages;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -71,7 +70,7 @@ final class Schema {
 
     /** The SQL state comes from {@code ddlFailure}, because that statement has to succeed at the next attempt. */
     private SQLException failure(SQLException problem, @Nullable SQLException ddlFailure) {
-        String line = "table " + table + " cannot be used: " + ErrorMessages.oneLine(problem);
+        String line = "table " + table + " cannot be used: " + SqlFailure.describe(problem);
         return ddlFailure == null
                 ? new SQLException(line, problem)
                 : new SQLException(line + "; cannot create or alter it", ddlFailure);

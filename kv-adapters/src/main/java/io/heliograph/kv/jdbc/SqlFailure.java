@@ -1,6 +1,7 @@
 package io.heliograph.kv.jdbc;
 
 import io.heliograph.kv.ErrorMessages;
+import io.heliograph.kv.ServerText;
 import java.io.IOException;
 import java.sql.BatchUpdateException;
 import java.sql.SQLException;
@@ -74,15 +75,27 @@ final class SqlFailure {
      */
     static String describe(SQLException failure) {
         if (failure instanceof BatchUpdateException batch && batch.getNextException() != null) {
-            return ErrorMessages.oneLine(batch.getNextException());
+            return line(batch.getNextException());
         }
         if (failure instanceof SQLTransientConnectionException) {
             Throwable cause = failure.getCause();
-            return cause == null
-                    ? "no connection within the timeout"
-                    : "no connection: " + ErrorMessages.oneLine(cause);
+            return cause == null ? "no connection within the timeout" : "no connection: " + line(cause);
         }
-        return ErrorMessages.oneLine(failure);
+        return line(failure);
+    }
+
+    /** A server's messages can quote rows, and are replaced. The driver's own have no error number; PostgreSQL's are in class 08. */
+    private static String line(Throwable failure) {
+        return ErrorMessages.oneLine(failure, cause -> {
+            if (cause instanceof SQLException e && e.getSQLState() != null && !isDriverDefault(e)) {
+                if (e.getErrorCode() > 0) {
+                    return ServerText.error(Integer.toString(e.getErrorCode()));
+                } else if (e.getErrorCode() == 0 && !e.getSQLState().startsWith("08")) {
+                    return ServerText.error(e.getSQLState());
+                }
+            }
+            return cause.getMessage();
+        });
     }
 
     /** Whether the connection broke, so that the database rolls back. */

@@ -86,6 +86,19 @@ class SqlFailureTest {
     }
 
     @Test
+    void when_a_server_quotes_data_then_only_the_kind_and_the_code_of_its_error_are_described() {
+        SQLException trigger = new SQLException("(conn=3) card 4111 isn't valid", "45000", 1644);
+        SQLException row = new SQLException("ERROR: Failing row contains (4111)", "23514");
+
+        assertThat(SqlFailure.describe(trigger)).isEqualTo("A trigger or routine raised an error (error 1644)");
+        assertThat(SqlFailure.describe(new SQLException("cannot alter it", row)))
+                .isEqualTo("cannot alter it: A check constraint fails (error 23514)");
+        assertThat(SqlFailure.describe(new SQLException("Connection to db1 refused", "08001")))
+                .as("the driver's own message")
+                .isEqualTo("Connection to db1 refused");
+    }
+
+    @Test
     void when_the_socket_fails_then_the_connection_is_lost() {
         assertThat(SqlFailure.isConnectionLoss(new SQLException("x", new SocketTimeoutException())))
                 .isTrue();

@@ -221,9 +221,11 @@ public final class DatabaseProbe implements AutoCloseable {
         if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
             return Outcome.failed(Outcome.State.UNREACHABLE, Outcome.CONNECTION_REFUSED);
         }
-        // a malformed response still shows that the server is reachable
-        boolean hasResponded =
-                failure instanceof ServerError error ? !error.isNotServing() : failure instanceof RuntimeException;
+        if (failure instanceof RuntimeException && !isNotSent) {
+            // a malformed response still shows that the server is reachable
+            return Outcome.failed(Outcome.State.ERROR, ServerError.describeInvalid(failure));
+        }
+        boolean hasResponded = failure instanceof ServerError error && !error.isNotServing();
         return Outcome.failed(
                 isNotSent ? Outcome.State.NOT_SENT : hasResponded ? Outcome.State.ERROR : Outcome.State.UNREACHABLE,
                 failure instanceof TimeoutException ? "no response in time" : String.valueOf(failure.getMessage()));

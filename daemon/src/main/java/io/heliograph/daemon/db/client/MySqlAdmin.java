@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
@@ -111,6 +112,8 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
 
+    private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
+
     /** A request to a server, which can fail. */
     @FunctionalInterface
     public interface Request<T> {
@@ -127,7 +130,7 @@ public final class MySqlAdmin implements AutoCloseable {
             } catch (ServerError e) {
                 return Outcome.failed(Outcome.State.ERROR, String.valueOf(e.getMessage()));
             } catch (RuntimeException e) {
-                return Outcome.failed(Outcome.State.ERROR, "invalid response: " + e.getMessage());
+                return Outcome.failed(Outcome.State.ERROR, ServerError.describeInvalid(e));
             }
         }
     }
@@ -353,7 +356,7 @@ public final class MySqlAdmin implements AutoCloseable {
         if (needed.isEmpty() || privileges.contains("ALL PRIVILEGES")) {
             return MissingPrivileges.NONE;
         }
-        String user = run("select current_user() as me").get(0).getOrDefault("me", "");
+        String user = ServerText.name(run("select current_user() as me").get(0).getOrDefault("me", ""));
         return new MissingPrivileges(needed.stream().distinct().toList(), "'" + user.replace("@", "'@'") + "'");
     }
 
@@ -386,8 +389,12 @@ public final class MySqlAdmin implements AutoCloseable {
     public synchronized String binlogFilter() throws ServerError, IOException {
         boolean isNew = !last.isMariaDb() && !ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX);
         return run(isNew ? "show binary log status" : "show master status").stream()
-                .map(row -> row.getOrDefault("Binlog_Do_DB", "") + row.getOrDefault("Binlog_Ignore_DB", ""))
-                .collect(Collectors.joining());
+                .flatMap(row ->
+                        Stream.of("Binlog_Do_DB", "Binlog_Ignore_DB").map(column -> row.getOrDefault(column, "")))
+                .flatMap(Pattern.compile(",")::splitAsStream)
+                .filter(database -> !database.isEmpty())
+                .map(ServerText::name)
+                .collect(Collectors.joining(","));
     }
 
     /**
@@ -413,7 +420,9 @@ public final class MySqlAdmin implements AutoCloseable {
                         .get(0)
                         .getOrDefault("clients", "")
                         .split("\\|"))
-                .filter(client -> !client.isEmpty())
+                .map(PRIVILEGED_CLIENT::matcher)
+                .filter(Matcher::matches)
+                .map(client -> ServerText.name(client.group(1)) + client.group(2))
                 .toList();
     }
 
@@ -713,25 +722,30 @@ public final class MySqlAdmin implements AutoCloseable {
         committingClient(commits);
     }
 
-    /** Describes what blocks {@link #demote}: the longest-running statement, or a table that an idle connection has locked. */
+    /** Describes what blocks {@link #demote}: the connection with the longest-running statement, or a table that an idle one has locked. */
     private String demotionBlocker() {
         try {
             return Stream.concat(
-                            run(
-                                            "select concat('connection ', id, ' (', user, '@', host, ') runs ', left(info, 80)) as text"
-                                                    + " from information_schema.processlist where command = 'Query' and time >= 1"
-                                                    + " and state not like 'Waiting for%' and user <> 'system user'"
-                                                    + " and id <> connection_id() order by time desc limit 1")
+                            run("select id as id, concat(user, '@', host) as client, time as seconds"
+                                            + " from information_schema.processlist where command = 'Query' and time >= 1"
+                                            + " and state not like 'Waiting for%' and user <> 'system user'"
+                                            + " and id <> connection_id() order by time desc limit 1")
                                     .stream()
-                                    .map(row -> row.getOrDefault("text", "")),
+                                    .map(row -> "connection " + shown(row, "id") + " (" + shown(row, "client")
+                                            + ") has run a statement for " + shown(row, "seconds") + " s"),
                             run("show open tables where in_use > 0").stream()
-                                    .map(row ->
-                                            "a connection has locked " + row.get("Database") + "." + row.get("Table")))
+                                    .map(row -> "a connection has locked " + shown(row, "Database") + "."
+                                            + shown(row, "Table")))
                     .findFirst()
                     .orElse("a long-running statement blocks it");
         } catch (ServerError | IOException e) {
             return "a long-running statement blocks it";
         }
+    }
+
+    /** A name or number, for a message. */
+    private static String shown(Map<String, String> row, String column) {
+        return ServerText.name(row.getOrDefault(column, ""));
     }
 
     private CompletableFuture<List<Map<String, String>>> findCommits() throws ServerError, IOException {
@@ -747,7 +761,7 @@ public final class MySqlAdmin implements AutoCloseable {
             throws ServerError, IOException {
         Set<String> before = committing;
         committing = session().await(commits, TIMEOUT).stream()
-                .map(row -> row.getOrDefault("client", ""))
+                .map(row -> shown(row, "client"))
                 .collect(Collectors.toSet());
         return committing.stream().filter(before::contains).findFirst().orElse("");
     }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -10,13 +11,17 @@ import java.security.KeyFactory;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and "Command
- * Phase"). Never sends a file or an unencrypted password, whatever the server requests.
+ * Phase"). Never sends a file or an unencrypted password, whatever the server requests. No error message of the server leaves this class
+ * ({@link ServerText}).
  */
 final class MySqlConnection extends SqlConnection {
 
@@ -47,6 +52,14 @@ final class MySqlConnection extends SqlConnection {
 
     private static final String NATIVE = "mysql_native_password";
     private static final String SHA2 = "caching_sha2_password";
+
+    /** Prefixes of the columns {@code Error} and {@code Errno} in the replication status. The applier's include those of its workers. */
+    private static final List<String> REPLICATION_ERRORS = List.of("Last_", "Last_IO_", "Last_SQL_");
+
+    private static final Pattern CONNECTING = Pattern.compile("[Ee]rror (re)?connecting to ");
+    /** The numbers that tell whether a receiver has used up its attempts to connect. */
+    private static final Pattern RETRIES =
+            Pattern.compile("retry-time: \\d{1,9} {1,2}(maximum-)?retries: \\d{1,9}|attempt \\d{1,9}/\\d{1,9}");
 
     private enum Step {
         GREETING,
@@ -86,7 +99,8 @@ final class MySqlConnection extends SqlConnection {
         int sequence = message.skipBytes(3).readUnsignedByte();
         int first = message.getUnsignedByte(message.readerIndex());
         if (first == ERROR) {
-            ServerError error = error(message);
+            ServerError error =
+                    ServerError.of(Integer.toString(message.skipBytes(1).readUnsignedShortLE()));
             if (step == Step.GREETING || step == Step.LOGIN) {
                 throw error;
             }
@@ -129,10 +143,22 @@ final class MySqlConnection extends SqlConnection {
                         row.put(column, readField(message));
                     }
                 }
+                REPLICATION_ERRORS.forEach(prefix -> row.computeIfPresent(
+                        prefix + "Error", (column, text) -> describe(row.getOrDefault(prefix + "Errno", ""), text)));
                 addRow(row);
             }
             case IDLE -> throw new ServerError("an unexpected packet");
         }
+    }
+
+    /** Replaces a replication error, which quotes the statement or the row that failed. */
+    private static String describe(String errno, String text) {
+        Matcher retries = RETRIES.matcher(text);
+        boolean isConnecting = CONNECTING.matcher(text).lookingAt();
+        return text.isEmpty()
+                ? ""
+                : ServerText.error(errno)
+                        + (isConnecting && retries.find() ? " while connecting to the source; " + retries.group() : "");
     }
 
     private void endQuery(@Nullable ServerError error) {
@@ -197,9 +223,10 @@ final class MySqlConnection extends SqlConnection {
         } else if (first == EOF) {
             String method = readZeroTerminated(message);
             if (!method.equals(NATIVE) && !method.equals(SHA2)) {
-                throw new ServerError("login with " + method + " is not supported; use " + SHA2 + " or " + NATIVE
-                        + ". MySQL also says this if it does not know user " + login.user()
-                        + " at the address of this node");
+                throw new ServerError(
+                        "login with " + ServerText.name(method) + " is not supported; use " + SHA2 + " or " + NATIVE
+                                + ". MySQL also says this if it does not know user " + login.user()
+                                + " at the address of this node");
             }
             message.readBytes(scramble);
             send(connected, sequence + 1, connected.alloc().buffer().writeBytes(proof(method)));
@@ -253,14 +280,6 @@ final class MySqlConnection extends SqlConnection {
         byte[] twice = digest(algorithm, once);
         byte[] mask = method.equals(SHA2) ? digest(algorithm, twice, scramble) : digest(algorithm, scramble, twice);
         return xor(once, mask);
-    }
-
-    private static ServerError error(ByteBuf message) {
-        message.skipBytes(1);
-        int code = message.readUnsignedShortLE();
-        String text = readRest(message);
-        // SQLSTATE, which is missing before the login
-        return new ServerError(Integer.toString(code), text.startsWith("#") ? text.substring(6) : text);
     }
 
     private static String readField(ByteBuf message) {

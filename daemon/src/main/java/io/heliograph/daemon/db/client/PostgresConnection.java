@@ -215,13 +215,11 @@ final class PostgresConnection extends SqlConnection {
 
     private static ServerError error(ByteBuf message) {
         String code = "";
-        String text = "";
         for (int field = message.readByte(); field != 0; field = message.readByte()) {
             String value = readZeroTerminated(message);
             code = field == 'C' ? value : code;
-            text = field == 'M' ? value : text;
         }
-        return new ServerError(code, text);
+        return ServerError.of(code);
     }
 
     @Override

@@ -216,7 +216,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
             fail(cause);
         } else {
             // the peer is up, but does not speak the protocol
-            fail(new ServerError("invalid response: " + cause.getMessage()));
+            fail(new ServerError(ServerError.describeInvalid(cause)));
         }
         connected.close();
     }

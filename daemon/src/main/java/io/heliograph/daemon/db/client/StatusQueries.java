@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.db.ServerStatus.Source;
+import io.heliograph.kv.ServerText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -199,8 +200,8 @@ final class StatusQueries {
 
     private static Map<String, String> settings(Map<String, String> role) {
         Map<String, String> settings = new HashMap<>();
-        settings.put("version", role.getOrDefault("version", ""));
-        settings.put("account", role.getOrDefault("account", ""));
+        settings.put("version", ServerText.name(role.getOrDefault("version", "")));
+        settings.put("account", ServerText.name(role.getOrDefault("account", "")));
         for (String each : role.getOrDefault("settings", "").split(" ")) {
             int end = each.indexOf('=');
             if (end > 0) {

@@ -255,11 +255,7 @@ public final class FakeDatabase implements AutoCloseable {
                     Thread.sleep(1_000_000);
                 }
                 if (special != null && special.startsWith("error")) {
-                    error(
-                            out,
-                            1,
-                            special.contains("not owner") ? 1095 : special.contains("syntax") ? 1064 : 1105,
-                            special);
+                    error(out, 1, errorNumber(special), special);
                     continue;
                 }
                 List<Map<String, String>> rows = answer(query, connection);
@@ -277,6 +273,16 @@ public final class FakeDatabase implements AutoCloseable {
                 release(connection);
             }
         }
+    }
+
+    private static int errorNumber(String message) {
+        return Map.of("not owner", 1095, "syntax", 1064, "too many connections", 1040, "access denied", 1045)
+                .entrySet()
+                .stream()
+                .filter(kind -> message.contains(kind.getKey()))
+                .map(Map.Entry::getValue)
+                .findAny()
+                .orElse(1105);
     }
 
     private synchronized void release(long connection) {

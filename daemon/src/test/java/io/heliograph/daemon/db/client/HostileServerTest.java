@@ -305,6 +305,51 @@ class HostileServerTest {
         }
     }
 
+    private String outcome(boolean isPostgres) {
+        try (DatabaseProbe probe = probe(isPostgres)) {
+            return probe.probeOnce(new HostPort("127.0.0.1", server.getLocalPort()))
+                    .handle((status, failure) -> failure == null
+                            ? status.toString()
+                            : DatabaseProbe.outcomeOf(failure).message())
+                    .join();
+        }
+    }
+
+    @Test
+    void when_a_receiver_error_quotes_data_then_only_its_number_and_its_retries_are_kept() {
+        respond(
+                role("version", "10.11.1-MariaDB <!channel>"),
+                List.of(Map.of(
+                        "Last_IO_Errno",
+                        "2003",
+                        "Last_IO_Error",
+                        "error connecting to 's3cret' - retry-time: 60  maximum-retries: 9  message: it's s3cret")));
+        assertThat(outcome(false))
+                .contains("Can't connect to server (error 2003) while connecting to the source;"
+                        + " retry-time: 60  maximum-retries: 9")
+                .contains("10.11.1-MariaDB???channel?")
+                .doesNotContain("s3cret");
+    }
+
+    @Test
+    void when_a_number_is_malformed_then_the_error_does_not_quote_it() {
+        respond(role("replicas", "s3cret"), List.of());
+        assertThat(outcome(false)).isEqualTo("invalid response (NumberFormatException)");
+    }
+
+    @Test
+    void when_mysql_sends_an_unlisted_error_then_only_its_number_is_kept() {
+        respond(mysql(), mysqlPacket(2, text("\377\1\1#HY000s3cret")), false);
+        assertThat(outcome(false)).isEqualTo("See the server's log (error 257)");
+    }
+
+    @Test
+    void when_postgresql_sends_text_as_its_error_code_then_it_is_dropped() {
+        byte[] error = postgresMessage('E', text("Cs3cret\0Ms3cret\0\0"));
+        respond(error, error, true);
+        assertThat(outcome(true)).isEqualTo("See the server's log (invalid error code)");
+    }
+
     /** A rogue server could relay the login to another server. */
     @Test
     void when_no_administrator_has_named_a_server_then_the_probe_does_not_connect() throws Exception {

@@ -183,7 +183,7 @@ class AdminConnectionsTest {
         replica.down();
 
         assertThat(admin.readLocked("orders", master.address()))
-                .isEqualTo(Outcome.failed(State.ERROR, "error: too many connections"));
+                .isEqualTo(Outcome.failed(State.ERROR, "Too many connections (error 1040)"));
         assertThat(admin.readLocked("orders", replica.address()).result())
                 .as("the loss of the lock")
                 .isEmpty();
@@ -413,7 +413,7 @@ class AdminConnectionsTest {
         master.events.put("purge", "ENABLED");
         master.fault = sql -> sql.equals("set global read_only = 1") ? "error: access denied" : null;
 
-        assertThat(execute(master, new Operation.Demote()).message()).contains("access denied");
+        assertThat(execute(master, new Operation.Demote()).message()).contains("Access denied");
         succeed(master, new Operation.EnableEvents(Set.of()));
 
         assertThat(master.events).containsEntry("purge", "ENABLED");

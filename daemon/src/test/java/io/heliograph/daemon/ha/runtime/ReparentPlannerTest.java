@@ -180,7 +180,7 @@ class ReparentPlannerTest {
         one.loginError = "Access denied for user 'repl'";
         assertThat(switchover(two).problems())
                 .containsExactly(
-                        one.address() + " cannot replicate from " + two.address() + ": Access denied for user 'repl'");
+                        one.address() + " cannot replicate from " + two.address() + ": Access denied (error 1045)");
     }
 
     /** Under load, a replica is always a few milliseconds behind. */

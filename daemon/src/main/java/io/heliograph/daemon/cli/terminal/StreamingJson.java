@@ -13,7 +13,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.util.Map;
 
 /**
  * Reads and writes JSON trees without an {@code ObjectMapper}, whose creation takes longer than most commands run.
@@ -83,40 +82,23 @@ public final class StreamingJson {
 
     private static String format(JsonNode tree, boolean isPretty) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator out = FACTORY.createGenerator(text)) {
+        try (JsonGenerator out = FACTORY.createGenerator(text);
+                JsonParser tokens = tree.traverse()) {
             if (isPretty) {
                 DefaultPrettyPrinter printer = new DefaultPrettyPrinter();
                 printer.indentArraysWith(DefaultIndenter.SYSTEM_LINEFEED_INSTANCE);
                 out.setPrettyPrinter(printer);
             }
-            write(tree, out);
+            while (tokens.nextToken() != null) {
+                if (tokens.hasToken(JsonToken.NOT_AVAILABLE)) {
+                    out.writeNull(); // a missing node
+                } else {
+                    out.copyCurrentEvent(tokens);
+                }
+            }
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write to memory", e);
         }
         return text.toString();
-    }
-
-    private static void write(JsonNode tree, JsonGenerator out) throws IOException {
-        switch (tree.getNodeType()) {
-            case OBJECT -> {
-                out.writeStartObject();
-                for (Map.Entry<String, JsonNode> field : tree.properties()) {
-                    out.writeFieldName(field.getKey());
-                    write(field.getValue(), out);
-                }
-                out.writeEndObject();
-            }
-            case ARRAY -> {
-                out.writeStartArray();
-                for (JsonNode item : tree) {
-                    write(item, out);
-                }
-                out.writeEndArray();
-            }
-            case STRING -> out.writeString(tree.textValue());
-            case NUMBER -> out.writeNumber(tree.asText());
-            case BOOLEAN -> out.writeBoolean(tree.booleanValue());
-            default -> out.writeNull();
-        }
     }
 }

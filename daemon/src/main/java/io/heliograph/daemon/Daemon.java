@@ -378,7 +378,9 @@ public final class Daemon implements AutoCloseable {
         metrics.watchLags(topology::lags);
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
-        metrics.watchHistory(() -> node.state().history().all());
+        metrics.watchHistory(
+                () -> node.state().history().all(),
+                alias -> node.state().clusters().get(alias).isPresent());
         metrics.watchWarnings(node.warnings());
         metrics.watchWaits(node.delivery()::waits);
         Configuration.HttpTls http = node.configuration().http().tls();

@@ -14,6 +14,7 @@ import io.heliograph.raft.RaftStatus;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -88,6 +89,7 @@ public final class Metrics implements DeliveryMetrics {
     private Supplier<List<StoreStatus>> stores = List::of;
     private final long started = System.currentTimeMillis();
     private Supplier<List<MasterChange>> masterChanges = List::of;
+    private Predicate<String> isRegistered = alias -> true;
     private LongSupplier rejectedLogins = () -> 0;
     private long countedRevision;
     private final List<Counter> uncounted = new ArrayList<>();
@@ -267,8 +269,10 @@ public final class Metrics implements DeliveryMetrics {
      * Adds the number of master changes since this node started.
      *
      * @param history oldest first
+     * @param exists whether a cluster has this alias now; no metric has a series for any other
      */
-    public synchronized void watchHistory(Supplier<List<MasterChange>> history) {
+    public synchronized void watchHistory(Supplier<List<MasterChange>> history, Predicate<String> exists) {
+        isRegistered = exists;
         masterChanges = history;
     }
 
@@ -385,6 +389,20 @@ public final class Metrics implements DeliveryMetrics {
         updateTopology();
         updateLags();
         updateMasterChanges();
+        removeObsolete();
         return registry.scrape();
+    }
+
+    /** Compares the labels with the state, so that it does not matter how a cluster or a store went away. */
+    private synchronized void removeObsolete() {
+        List<Meter> meters = registry.getMeters();
+        List<String> storeNames = stores.get().stream().map(StoreStatus::name).toList();
+        for (Meter meter : meters) {
+            String cluster = meter.getId().getTag("cluster");
+            String store = meter.getId().getTag("store");
+            if ((cluster != null && !isRegistered.test(cluster)) || (store != null && !storeNames.contains(store))) {
+                registry.remove(meter);
+            }
+        }
     }
 }

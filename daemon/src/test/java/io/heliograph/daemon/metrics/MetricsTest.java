@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -92,7 +94,7 @@ class MetricsTest {
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
         metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));
-        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")));
+        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")), alias -> true);
         metrics.watchCertificate("http", () -> Optional.of(Instant.ofEpochSecond(1_900_000_000)));
         metrics.watchStores(() -> List.of(new StoreStatus(
                 "consul",
@@ -196,7 +198,7 @@ class MetricsTest {
     void when_masters_change_then_each_is_counted_once_and_the_counter_starts_at_zero() {
         Metrics metrics = new Metrics();
         List<MasterChange> history = new ArrayList<>();
-        metrics.watchHistory(() -> history);
+        metrics.watchHistory(() -> history, alias -> true);
         Instant later = Instant.now().plusSeconds(9);
         history.add(change(1, Instant.now().minusSeconds(60), "before-the-start"));
         history.add(change(2, later, ""));
@@ -207,6 +209,39 @@ class MetricsTest {
         assertThat(metrics.scrape()).contains(series + "1.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
+    }
+
+    @Test
+    void when_a_cluster_a_server_or_a_store_is_removed_then_its_series_disappear() {
+        Metrics metrics = new Metrics();
+        Set<String> clusters = new HashSet<>(Set.of("orders"));
+        Map<HostPort, Integer> lags = new HashMap<>(Map.of(HostPort.parse("db2:1"), 7, HostPort.parse("db3:1"), 7));
+        List<StoreStatus> stores = new ArrayList<>(List.of(new StoreStatus(
+                "zk",
+                "zookeeper",
+                StoreStatus.State.DOWN,
+                new Revision(5),
+                new Revision(5),
+                0,
+                0,
+                0,
+                Optional.empty(),
+                "")));
+        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")), clusters::contains);
+        metrics.watchLags(() -> Map.of("orders", lags));
+        metrics.watchStores(() -> stores);
+        metrics.attempted("zk", StoreResult.Type.FENCED);
+        metrics.took("zk", Duration.ofMillis(20));
+        assertThat(metrics.scrape())
+                .contains("heliograph_master_changes_total{", "db3:1", "heliograph_store_writes_total{");
+
+        lags.remove(HostPort.parse("db3:1"));
+        stores.clear();
+        assertThat(metrics.scrape()).contains("db2:1").doesNotContain("db3:1", "\"zk\"");
+        clusters.clear();
+        assertThat(metrics.scrape()).doesNotContain("orders");
+        clusters.add("orders");
+        assertThat(metrics.scrape()).contains("db2:1").doesNotContain("heliograph_master_changes_total{");
     }
 
     @ParameterizedTest

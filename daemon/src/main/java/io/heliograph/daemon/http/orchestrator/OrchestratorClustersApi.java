@@ -99,7 +99,8 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
     }
 
     private Router.Handler all(Function<RegisteredCluster, JsonNode> format) {
-        return request -> ApiResponse.list(node.state().clusters().all(), format);
+        return request ->
+                ApiResponse.ok(Json.list(node.state().clusters().all().stream().map(format)));
     }
 
     private Router.Handler one(Function<RegisteredCluster, JsonNode> format) {
@@ -206,11 +207,11 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
 
     private static ApiResponse submitted(WriteOutcome outcome) {
         if (outcome instanceof WriteOutcome.Committed committed) {
-            ArrayNode details = Json.array();
-            committed.entries().forEach(entry -> details.addObject()
-                    .put("Key", entry.key())
-                    .put("Value", entry.value()));
-            return OrchestratorResponses.ok("Submitted " + details.size() + " masters", details);
+            return OrchestratorResponses.ok(
+                    "Submitted " + committed.entries().size() + " masters",
+                    Json.list(
+                            committed.entries(),
+                            entry -> Json.object().put("Key", entry.key()).put("Value", entry.value())));
         }
         return OrchestratorResponses.notWritten(outcome);
     }

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,9 +86,8 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
     }
 
     private ApiResponse list(BiPredicate<HostPort, ObjectNode> filter) {
-        ArrayNode all = Json.array();
-        node.state().clusters().all().forEach(cluster -> all.addAll(instances(cluster, filter)));
-        return ApiResponse.ok(all);
+        return ApiResponse.ok(Json.list(node.state().clusters().all().stream()
+                .flatMap(cluster -> instances(cluster, filter).valueStream())));
     }
 
     private ApiResponse search(String text) {
@@ -138,7 +138,8 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
     /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
     static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, Topology topology) {
         HostPort master = cluster.master().address();
-        Map<HostPort, ProbeResult> probes = topology.report(cluster.alias());
+        Map<HostPort, ProbeResult> probes =
+                cluster.monitoring().isEmpty() ? Map.of() : topology.report(cluster.alias());
         Candidates candidates = cluster.monitoring().isEmpty()
                 ? new Candidates(List.of(), List.of())
                 : Topology.candidates(cluster, List.of(probes));
@@ -210,33 +211,35 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
      * @param hint a cluster; empty for all
      */
     private ApiResponse analysis(String hint) {
-        ArrayNode list = Json.array();
-        for (RegisteredCluster cluster : hint.isEmpty()
-                ? node.state().clusters().monitored()
-                : clusterOf(hint).stream().toList()) {
-            ClusterStatus status = topology.status(cluster.alias()).orElse(null);
-            String analysis = status == null ? null : ANALYSES.get(status.condition());
-            if (status == null || analysis == null) {
-                continue;
-            }
-            HostPort master = cluster.master().address();
-            ObjectNode entry = list.addObject();
-            entry.set("AnalyzedInstanceKey", key(master));
-            entry.set(
-                    "ClusterDetails",
-                    Json.object()
-                            .put("ClusterName", master.toString())
-                            .put("ClusterAlias", cluster.alias())
-                            .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic()));
-            entry.put("IsMaster", true)
-                    .put("Analysis", analysis)
-                    .put("Description", status.message())
-                    .put(
-                            "CountReplicas",
-                            cluster.monitoring().orElseThrow().servers().size() - 1)
-                    .putArray("StructureAnalysis");
-        }
-        return OrchestratorResponses.ok("Analysis", list);
+        Stream<RegisteredCluster> clusters =
+                hint.isEmpty() ? node.state().clusters().monitored().stream() : clusterOf(hint).stream();
+        return OrchestratorResponses.ok(
+                "Analysis",
+                Json.list(clusters.flatMap(cluster -> topology
+                        .status(cluster.alias())
+                        .filter(status -> ANALYSES.containsKey(status.condition()))
+                        .map(status -> analysis(cluster, status))
+                        .stream())));
+    }
+
+    private static ObjectNode analysis(RegisteredCluster cluster, ClusterStatus status) {
+        HostPort master = cluster.master().address();
+        ObjectNode entry = Json.object();
+        entry.set("AnalyzedInstanceKey", key(master));
+        entry.putObject("ClusterDetails")
+                .put("ClusterName", master.toString())
+                .put("ClusterAlias", cluster.alias())
+                .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic());
+        entry.put("IsMaster", true)
+                .put("Analysis", ANALYSES.get(status.condition()))
+                .put("Description", status.message())
+                .put(
+                        "CountReplicas",
+                        cluster.monitoring()
+                                .map(each -> each.servers().size() - 1)
+                                .orElse(0))
+                .putArray("StructureAnalysis");
+        return entry;
     }
 
     /** One line for each server, below its source. */

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.Fields;
 import org.jspecify.annotations.Nullable;
@@ -24,34 +23,18 @@ public final class ApiRequest {
     private final Fields query;
     private final byte[] body;
     private final AuthenticatedCaller sender;
-    private final LargeResponseLimiter largeResponses;
     private volatile @Nullable WriteOutcome outcome;
 
-    ApiRequest(
-            Request request,
-            Map<String, String> pathValues,
-            byte[] body,
-            AuthenticatedCaller sender,
-            LargeResponseLimiter largeResponses) {
+    ApiRequest(Request request, Map<String, String> pathValues, byte[] body, AuthenticatedCaller sender) {
         this.request = request;
         this.pathValues = pathValues;
         this.body = body;
         this.sender = sender;
-        this.largeResponses = largeResponses;
         try {
             this.query = Request.extractQueryParameters(request);
         } catch (RuntimeException e) {
             throw HttpProblem.badRequest("cannot decode the query: " + e.getMessage());
         }
-    }
-
-    /**
-     * Builds a response whose size grows with the replicated state. Blocks while other such responses are being built.
-     *
-     * @throws HttpProblem 503 when too many requests wait for one
-     */
-    public ApiResponse largeResponse(Supplier<ApiResponse> builder) {
-        return largeResponses.build(builder);
     }
 
     /** Path and query, encoded as received. */

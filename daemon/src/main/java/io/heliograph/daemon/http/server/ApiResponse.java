@@ -1,66 +1,50 @@
 package io.heliograph.daemon.http.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.Collection;
-import java.util.Iterator;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP response.
+ * An HTTP response. A handler cannot hold a body of unlimited size: a long list must be a {@link Json#list}, and a long text must be
+ * {@link #large}. The dispatcher creates both within the limits of {@link LargeResponseLimiter}.
  *
  * @param contentType media type
- * @param body sent as UTF-8
+ * @param content sent as UTF-8
  * @param headers in addition to the content type
- * @param more the rest of the body, which is created while it is sent; null if there is none
  */
-public record ApiResponse(
-        int status, String contentType, String body, Map<String, String> headers, @Nullable Iterator<String> more) {
+public record ApiResponse(int status, String contentType, Body content, Map<String, String> headers) {
 
     public static final String JSON = "application/json; charset=UTF-8";
     public static final String PROBLEM = "application/problem+json";
 
-    /** Size in characters of one chunk of a streamed list. */
-    private static final int CHUNK = 64 * 1024;
+    private static final int MAX_TEXT = 1024 * 1024;
 
-    public ApiResponse(int status, String contentType, String body, Map<String, String> headers) {
-        this(status, contentType, body, headers, null);
-    }
+    sealed interface Body {}
 
-    public ApiResponse(int status, String contentType, String body) {
-        this(status, contentType, body, Map.of());
+    record Text(String text) implements Body {}
+
+    record Tree(JsonNode json) implements Body {}
+
+    record Deferred(Supplier<String> text) implements Body {}
+
+    /** @throws IllegalArgumentException if the text has more than {@value #MAX_TEXT} characters */
+    public ApiResponse(int status, String contentType, String text, Map<String, String> headers) {
+        this(status, contentType, new Text(text), headers);
+        if (text.length() > MAX_TEXT) {
+            throw new IllegalArgumentException("a text of " + text.length() + " characters needs ApiResponse.large");
+        }
     }
 
     /**
-     * Streams a list of any length; only one chunk is in memory at a time.
+     * A response with the status 200 whose text grows with the replicated state, and cannot be created part by part.
      *
-     * @param format must not block
+     * @param text called by the dispatcher, for few requests at a time; may block, and throw {@link HttpProblem}
      */
-    public static <T> ApiResponse list(Collection<T> all, Function<T, JsonNode> format) {
-        Iterator<T> elements = all.iterator();
-        Iterator<String> parts = new Iterator<>() {
-            private String separator = "[";
-            private boolean isEnded;
-
-            @Override
-            public boolean hasNext() {
-                return !isEnded;
-            }
-
-            @Override
-            public String next() {
-                StringBuilder part = new StringBuilder();
-                while (part.length() < CHUNK && elements.hasNext()) {
-                    part.append(separator).append(format.apply(elements.next()));
-                    separator = ",";
-                }
-                isEnded = !elements.hasNext();
-                return isEnded ? part + (separator.equals("[") ? "[]" : "]") : part.toString();
-            }
-        };
-        return new ApiResponse(200, JSON, "", Map.of(), parts);
+    public static ApiResponse large(String contentType, Supplier<String> text) {
+        return new ApiResponse(200, contentType, new Deferred(text), Map.of());
     }
 
     /** A JSON response with the status 200. */
@@ -69,16 +53,32 @@ public record ApiResponse(
     }
 
     public static ApiResponse json(int status, JsonNode body) {
-        return new ApiResponse(status, JSON, body.toString());
+        return new ApiResponse(status, JSON, new Tree(body), Map.of());
     }
 
     public static ApiResponse text(int status, String body) {
-        return new ApiResponse(status, "text/plain; charset=UTF-8", body);
+        return new ApiResponse(status, "text/plain; charset=UTF-8", body, Map.of());
+    }
+
+    /** The text of a response that is not {@link #large}, and has no {@link Json#list}. */
+    public String body() {
+        return content instanceof Tree tree ? tree.json.toString() : ((Text) content).text;
     }
 
     public ApiResponse withHeader(String name, String value) {
         Map<String, String> all = new LinkedHashMap<>(headers);
         all.put(name, value);
-        return new ApiResponse(status, contentType, body, all, more);
+        return new ApiResponse(status, contentType, content, all);
+    }
+
+    /** Adds a field to the JSON object of a successful response; returns any other response unchanged. */
+    public ApiResponse withField(String name, @Nullable JsonNode value) {
+        return contentType.equals(JSON) && content instanceof Tree tree && tree.json instanceof ObjectNode object
+                ? with(new Tree(Json.object().<ObjectNode>setAll(object).set(name, value)))
+                : this;
+    }
+
+    ApiResponse with(Body other) {
+        return new ApiResponse(status, contentType, other, headers);
     }
 }

@@ -105,6 +105,6 @@ public final class HttpProblem extends RuntimeException {
         ApiResponse problem = kind.response(
                 String.valueOf(getMessage()),
                 problems.isEmpty() ? Json.object() : Json.object().set("problems", Json.array(problems)));
-        return new ApiResponse(problem.status(), problem.contentType(), problem.body(), headers);
+        return new ApiResponse(problem.status(), problem.contentType(), problem.content(), headers);
     }
 }

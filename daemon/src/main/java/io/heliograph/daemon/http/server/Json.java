@@ -9,28 +9,68 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.POJONode;
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Builds and parses JSON for all HTTP handlers. Duplicate fields and text after the value are errors. */
 public final class Json {
 
-    private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
+    /** Limit for an array in memory. Adding more elements throws {@link IllegalStateException}; a longer one must be a {@link #list}. */
+    public static final int MAX_ELEMENTS = 1_000;
+
+    static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     .build())
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .build();
 
+    private static final JsonNodeFactory NODES = new JsonNodeFactory() {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public ArrayNode arrayNode() {
+            return new ArrayNode(this, new BoundedElements());
+        }
+    };
+
+    /** All methods of {@link AbstractList} that add call {@link #add(int, JsonNode)}. */
+    private static final class BoundedElements extends AbstractList<JsonNode> {
+        private final List<JsonNode> elements = new ArrayList<>();
+
+        @Override
+        public void add(int index, JsonNode element) {
+            if (size() == MAX_ELEMENTS) {
+                throw new IllegalStateException("an array of more than " + MAX_ELEMENTS + " elements needs Json.list");
+            }
+            elements.add(index, element);
+        }
+
+        @Override
+        public JsonNode get(int index) {
+            return elements.get(index);
+        }
+
+        @Override
+        public int size() {
+            return elements.size();
+        }
+    }
+
     private Json() {}
 
     public static ObjectNode object() {
-        return JsonNodeFactory.instance.objectNode();
+        return NODES.objectNode();
     }
 
     public static ArrayNode array() {
-        return JsonNodeFactory.instance.arrayNode();
+        return NODES.arrayNode();
     }
 
     public static ArrayNode array(Iterable<String> values) {
@@ -40,20 +80,26 @@ public final class Json {
     }
 
     /**
+     * An array of any length for the body of one {@link ApiResponse}, at any depth, but not within another list. Its elements are created
+     * while the response is sent, and cannot be read back. If one fails after the first part, the connection is closed.
+     *
+     * @param elements from a view of the state; must not block for long
+     */
+    public static JsonNode list(Stream<? extends JsonNode> elements) {
+        return new POJONode(new BodyParts.LazyList(elements.iterator(), 0));
+    }
+
+    /** As {@link #list(Stream)}, for a collection that was made for this response. It counts towards the memory of unsent responses. */
+    public static <T> JsonNode list(Collection<T> copy, Function<T, JsonNode> format) {
+        return new POJONode(new BodyParts.LazyList(copy.stream().map(format).iterator(), copy.size()));
+    }
+
+    /**
      * @throws JsonProcessingException when the text is not one JSON value
      */
     public static JsonNode parse(String text) throws JsonProcessingException {
         JsonNode node = MAPPER.readTree(text);
         return node == null ? JsonNodeFactory.instance.missingNode() : node;
-    }
-
-    /** The body of a response; empty when it is not a JSON object. */
-    public static Optional<ObjectNode> parseObject(ApiResponse response) {
-        try {
-            return parse(response.body()) instanceof ObjectNode object ? Optional.of(object) : Optional.empty();
-        } catch (JsonProcessingException e) {
-            return Optional.empty();
-        }
     }
 
     /**

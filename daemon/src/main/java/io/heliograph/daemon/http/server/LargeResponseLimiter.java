@@ -8,9 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Limits the memory of large responses. Few are built at a time, because a JSON tree takes several times the memory
- * of its text; and the text that clients have not read yet is limited to a share of the heap. Safe for use by several
- * threads.
+ * Limits the memory of responses: few {@link ApiResponse#large} ones are built at a time, and all that clients have not read yet share a
+ * part of the heap. Safe for use by several threads.
  */
 final class LargeResponseLimiter {
 
@@ -51,7 +50,7 @@ final class LargeResponseLimiter {
      *
      * @throws HttpProblem 503 when too many requests wait, or after the timeout
      */
-    ApiResponse build(Supplier<ApiResponse> builder) {
+    <T> T build(Supplier<T> builder) {
         if (!buildingOrWaiting.tryAcquire()) {
             throw busy();
         }
@@ -78,7 +77,7 @@ final class LargeResponseLimiter {
      * @param force reserves it even above the limit
      * @return releases the memory; empty when the limit is reached
      */
-    Optional<Runnable> reserve(int bytes, boolean force) {
+    Optional<Runnable> reserve(long bytes, boolean force) {
         if (bytes < LARGE_BYTES) {
             return Optional.of(() -> {});
         }

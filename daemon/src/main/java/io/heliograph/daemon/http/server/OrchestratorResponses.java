@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.masters.WriteOutcome;
 
@@ -43,15 +44,13 @@ public final class OrchestratorResponses {
 
     /** Adds the envelope's fields to a problem response: without {@code Code}, clients take it for a success. */
     static ApiResponse withCode(ApiResponse response) {
-        if (!response.contentType().equals(ApiResponse.PROBLEM)) {
-            return response;
+        if (response.contentType().equals(ApiResponse.PROBLEM)
+                && response.content() instanceof ApiResponse.Tree tree
+                && tree.json() instanceof ObjectNode problem) {
+            problem.put("Code", "ERROR")
+                    .put("Message", problem.path("detail").asText())
+                    .putNull("Details");
         }
-        return Json.parseObject(response)
-                .map(problem -> problem.put("Code", "ERROR")
-                        .put("Message", problem.path("detail").asText())
-                        .putNull("Details"))
-                .map(body ->
-                        new ApiResponse(response.status(), response.contentType(), body.toString(), response.headers()))
-                .orElse(response);
+        return response;
     }
 }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.server;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * Kinds of problem details (RFC 9457). {@code next} tells the client what to do and is the same for every response of a
@@ -98,6 +99,6 @@ public enum ProblemKind {
                 .put("detail", detail)
                 .put("next", next);
         body.setAll(extra);
-        return new ApiResponse(responseStatus, ApiResponse.PROBLEM, body.toString());
+        return new ApiResponse(responseStatus, ApiResponse.PROBLEM, new ApiResponse.Tree(body), Map.of());
     }
 }

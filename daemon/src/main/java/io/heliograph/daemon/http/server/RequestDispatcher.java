@@ -20,6 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
@@ -62,8 +65,14 @@ public final class RequestDispatcher extends Handler.Abstract {
     /** Caller and cluster of each such request in progress; one caller cannot block another. */
     private final Set<String> busy = ConcurrentHashMap.newKeySet();
 
-    private final ExecutorService writers =
-            Executors.newFixedThreadPool(WRITERS, new DefaultThreadFactory("writer", true));
+    private final ThreadPoolExecutor writers = new ThreadPoolExecutor(
+            WRITERS,
+            WRITERS,
+            3,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory("writer", true));
+
     /** Limits audit lines of unauthenticated clients: a flood would bury other lines, or overflow the system log. */
     private final AddressLimiter anonymousAuditLimiter = new AddressLimiter(InstantSource.system());
 
@@ -85,6 +94,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         this.bodies = bodies;
         this.largeResponses = largeResponses;
         this.slowClients = slowClients;
+        writers.allowCoreThreadTimeOut(true);
     }
 
     /**
@@ -194,19 +204,21 @@ public final class RequestDispatcher extends Handler.Abstract {
             if (changesState) {
                 checkCluster(sender.caller(), route.pathValues());
             }
-            result = bodies.read(request, route.access().maxBodyBytes()).thenCompose(body -> {
-                ApiRequest apiRequest = new ApiRequest(request, route.pathValues(), body, sender, largeResponses);
-                received.set(apiRequest);
-                if (request.getHttpURI().getPath().startsWith("/v1/")) {
-                    if (changesState) {
-                        apiRequest.checkQueryNames(WRITE_PARAMETERS);
-                    }
-                    checkType(request, body);
-                }
-                return changesState
-                        ? write(route.handler(), apiRequest)
-                        : route.handler().begin(apiRequest);
-            });
+            result = bodies.read(request, route.access().maxBodyBytes())
+                    .thenCompose(body -> {
+                        ApiRequest apiRequest = new ApiRequest(request, route.pathValues(), body, sender);
+                        received.set(apiRequest);
+                        if (request.getHttpURI().getPath().startsWith("/v1/")) {
+                            if (changesState) {
+                                apiRequest.checkQueryNames(WRITE_PARAMETERS);
+                            }
+                            checkType(request, body);
+                        }
+                        return changesState
+                                ? write(route.handler(), apiRequest)
+                                : route.handler().begin(apiRequest);
+                    })
+                    .thenApply(this::build);
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
@@ -214,6 +226,12 @@ public final class RequestDispatcher extends Handler.Abstract {
                 ? result.exceptionally(failure -> problem(request, failure))
                         .thenApply(response -> audit(request, received.get(), response))
                 : result;
+    }
+
+    private ApiResponse build(ApiResponse response) {
+        return response.content() instanceof ApiResponse.Deferred deferred
+                ? response.with(new ApiResponse.Text(largeResponses.build(deferred.text())))
+                : response;
     }
 
     /** A rejected login gets an audit line on every route. On audited routes, {@link #call} writes it. */
@@ -328,36 +346,50 @@ public final class RequestDispatcher extends Handler.Abstract {
         }
         boolean isOrchestratorApi = request.getHttpURI().getPath().startsWith("/api/");
         ApiResponse sent = isOrchestratorApi ? OrchestratorResponses.withCode(result) : result;
-        if (sent.more() != null) {
-            onStatus.accept(sent.status());
-            sendParts(request, sent, sent.more(), response, callback);
+        Iterator<byte[]> parts;
+        byte[] first;
+        try {
+            parts = BodyParts.of(sent);
+            first = parts.next();
+        } catch (RuntimeException e) {
+            respond(request, response, callback, problem(request, e), false);
             return;
         }
-        byte[] body = sent.body().getBytes(StandardCharsets.UTF_8);
-        Optional<Runnable> release = largeResponses.reserve(body.length, changesState);
+        Optional<Runnable> release = largeResponses.reserve(first.length + BodyParts.heldBytes(parts), changesState);
         if (release.isEmpty()) {
             respond(request, response, callback, LargeResponseLimiter.busy().response(), false);
             return;
         }
         onStatus.accept(sent.status());
-        slowClients.sending(request.getConnectionMetaData().getConnection(), body.length);
-        send(sent, body, response, Callback.from(release.get(), callback));
+        putHeaders(sent, response);
+        if (!parts.hasNext()) {
+            response.getHeaders().put(HttpHeader.CONTENT_LENGTH, first.length);
+        }
+        sendParts(request, first, parts, response, Callback.from(release.get(), callback));
     }
 
-    /** Creates each chunk after the previous one has been sent. */
+    /** Creates each part after the previous one has been sent. */
     private void sendParts(
-            Request request, ApiResponse sent, Iterator<String> parts, Response response, Callback callback) {
-        putHeaders(sent, response);
+            Request request, byte[] first, Iterator<byte[]> parts, Response response, Callback callback) {
         new IteratingNestedCallback(callback) {
+            private boolean isFirst = true;
+
             @Override
             protected Action process() {
-                if (!parts.hasNext()) {
+                if (!isFirst && !parts.hasNext()) {
                     return Action.SUCCEEDED;
                 }
-                byte[] part = parts.next().getBytes(StandardCharsets.UTF_8);
+                byte[] part = isFirst ? first : parts.next();
+                isFirst = false;
                 slowClients.sending(request.getConnectionMetaData().getConnection(), part.length);
                 response.write(!parts.hasNext(), ByteBuffer.wrap(part), this);
                 return Action.SCHEDULED;
+            }
+
+            /** An element can wait for the controller, which Jetty's selector thread must not. */
+            @Override
+            public InvocationType getInvocationType() {
+                return InvocationType.BLOCKING;
             }
         }.iterate();
     }
@@ -367,12 +399,6 @@ public final class RequestDispatcher extends Handler.Abstract {
         response.getHeaders().put(HttpHeader.CONTENT_TYPE, sent.contentType());
         response.getHeaders().put(HttpHeader.CACHE_CONTROL, "no-store");
         sent.headers().forEach((name, value) -> response.getHeaders().put(name, value));
-    }
-
-    private static void send(ApiResponse sent, byte[] body, Response response, Callback callback) {
-        putHeaders(sent, response);
-        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, body.length);
-        response.write(true, ByteBuffer.wrap(body), callback);
     }
 
     /** Responds to requests that Jetty rejects before they reach the dispatcher. */
@@ -388,7 +414,8 @@ public final class RequestDispatcher extends Handler.Abstract {
             String path = request.getHttpURI().getPath();
             ApiResponse sent =
                     path != null && path.startsWith("/v1/") ? problem : OrchestratorResponses.withCode(problem);
-            send(sent, sent.body().getBytes(StandardCharsets.UTF_8), response, callback);
+            putHeaders(sent, response);
+            response.write(true, StandardCharsets.UTF_8.encode(sent.body()), callback);
             return true;
         }
     }

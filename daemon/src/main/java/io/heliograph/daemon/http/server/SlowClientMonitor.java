@@ -21,7 +21,7 @@ final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Li
     private static final long CHECK_MILLIS = 500;
     /** Time allowed for each byte of a response, in addition to the timeout for a head. */
     private static final double MILLIS_PER_BYTE = 1 / 16.0;
-    /** The time allowed per byte while other responses are rejected because unsent ones take all the memory. */
+    /** The time allowed per byte, in addition to a tenth of that timeout, while other responses are rejected because unsent ones take all the memory. */
     private static final double MILLIS_PER_BYTE_UNDER_PRESSURE = 1 / 1024.0;
 
     private static final long NOT_STARTED = -1;
@@ -111,7 +111,11 @@ final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Li
     }
 
     private long timeout(Phase phase, long headTimeout) {
-        double millisPerByte = underPressure.getAsBoolean() ? MILLIS_PER_BYTE_UNDER_PRESSURE : MILLIS_PER_BYTE;
-        return phase.responseBytes == 0 ? headTimeout : headMillis + (long) (phase.responseBytes * millisPerByte);
+        if (phase.responseBytes == 0) {
+            return headTimeout;
+        }
+        return underPressure.getAsBoolean()
+                ? headMillis / 10 + (long) (phase.responseBytes * MILLIS_PER_BYTE_UNDER_PRESSURE)
+                : headMillis + (long) (phase.responseBytes * MILLIS_PER_BYTE);
     }
 }

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
@@ -173,20 +172,11 @@ public record ClusterJson(LocalNode node, Topology topology) {
         return node.state()
                 .clusters()
                 .get(alias)
-                .map(cluster -> with(
-                        written,
+                .map(cluster -> written.withField(
                         "cluster",
                         cluster.monitoring().isEmpty()
                                 ? of(cluster)
                                 : of(cluster).set("readiness", assess(cluster))))
-                .orElse(written);
-    }
-
-    /** Adds a field to the response of a successful write; returns a problem unchanged. */
-    static ApiResponse with(ApiResponse written, String field, @Nullable JsonNode value) {
-        return Json.parseObject(written)
-                .filter(body -> written.contentType().equals(ApiResponse.JSON))
-                .map(body -> ApiResponse.json(written.status(), body.set(field, value)))
                 .orElse(written);
     }
 

@@ -13,11 +13,12 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/clusters} and {@code /v1/submit}: lists and removes clusters, and publishes their masters. */
@@ -25,7 +26,11 @@ public record ClustersApi(
         LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, PublishCheck publishCheck) {
 
     public void addTo(Router router) {
-        router.add("GET", "/v1/clusters", node.read(request -> ApiResponse.list(clusters(request), json::of)))
+        router.add(
+                        "GET",
+                        "/v1/clusters",
+                        node.read(request ->
+                                ApiResponse.ok(Json.list(clusters(request).map(json::of)))))
                 .add("GET", "/v1/clusters/{alias}", node.read(this::get))
                 .addAsync("DELETE", "/v1/clusters/{alias}", this::remove)
                 .addAsync("PUT", "/v1/clusters/{alias}/master", this::publish)
@@ -42,12 +47,11 @@ public record ClustersApi(
         return ApiResponse.ok(ClusterJson.addOperation(cluster, json.of(cluster)));
     }
 
-    private Collection<RegisteredCluster> clusters(ApiRequest request) {
+    private Stream<RegisteredCluster> clusters(ApiRequest request) {
+        ClusterRegistry clusters = node.state().clusters();
         return request.query("server")
-                .map(text -> Fields.address("server", text))
-                .<Collection<RegisteredCluster>>map(
-                        server -> node.state().clusters().monitoring(server).toList())
-                .orElse(node.state().clusters().all());
+                .map(text -> clusters.monitoring(Fields.address("server", text)))
+                .orElseGet(() -> clusters.all().stream());
     }
 
     /** Rejects a new cluster if the state is at its size limit. Changes of registered clusters are never rejected. */

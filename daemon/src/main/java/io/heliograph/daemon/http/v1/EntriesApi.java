@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -18,8 +17,6 @@ import io.heliograph.kv.Limits;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoredEntry;
-import io.heliograph.kv.WriteSet;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,15 +59,11 @@ public final class EntriesApi {
     }
 
     private ApiResponse desiredEntries(String prefix) {
-        List<StoredEntry> entries = new ArrayList<>();
-        for (WriteSet set : node.state().desired().below(prefix)) {
-            for (Entry entry : set.entries()) {
-                if (DesiredState.isBelow(entry.key(), prefix)) {
-                    entries.add(new StoredEntry(entry.key(), entry.value(), set.revision()));
-                }
-            }
-        }
-        return ApiResponse.list(entries, entry -> node.addAge(json(entry)));
+        return ApiResponse.ok(
+                Json.list(node.state().desired().below(prefix).stream().flatMap(set -> set.entries().stream()
+                        .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
+                        .map(entry ->
+                                node.addAge(json(new StoredEntry(entry.key(), entry.value(), set.revision())))))));
     }
 
     private static ObjectNode json(StoredEntry entry) {
@@ -91,13 +84,10 @@ public final class EntriesApi {
             throw new HttpProblem(ProblemKind.BUSY, "too many requests read stores; try again in a moment");
         }
         try {
-            ArrayNode list = Json.array();
-            for (StoredEntry entry : adapter.read(prefix)) {
-                if (all || isOwn(store, entry.key())) {
-                    list.add(json(entry));
-                }
-            }
-            return ApiResponse.ok(list);
+            List<StoredEntry> visible = adapter.read(prefix).stream()
+                    .filter(entry -> all || isOwn(store, entry.key()))
+                    .toList();
+            return ApiResponse.ok(Json.list(visible, EntriesApi::json));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         } finally {

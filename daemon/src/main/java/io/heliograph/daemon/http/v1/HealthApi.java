@@ -46,7 +46,7 @@ public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
                 .add(
                         "GET",
                         "/metrics",
-                        request -> new ApiResponse(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape()));
+                        request -> ApiResponse.large("text/plain; version=0.0.4; charset=utf-8", metrics::scrape));
     }
 
     /** 200 for the cluster's master, 409 for another server. A node that may be outdated responds with 503, and changes nothing. */

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.group.GroupQuery;
@@ -11,6 +12,8 @@ import io.heliograph.fsm.MasterChange;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,13 +51,12 @@ public final class HistoryApi {
         return stores;
     }
 
-    private ArrayNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
-        ArrayNode list = Json.array();
-        List<MasterChange> all = node.state().history().all();
-        for (int i = all.size() - 1; i >= 0; i--) {
-            MasterChange change = all.get(i);
+    private JsonNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
+        List<MasterChange> newestFirst = new ArrayList<>(node.state().history().all());
+        Collections.reverse(newestFirst);
+        return Json.list(newestFirst, change -> {
             long revision = change.revision().value();
-            ObjectNode entry = list.addObject()
+            ObjectNode entry = Json.object()
                     .put("cluster", change.alias())
                     .put("kind", change.kind().text())
                     .put("from", change.from().toString())
@@ -72,7 +74,7 @@ public final class HistoryApi {
                         known.forEach((store, byRevision) -> json.put(store, byRevision.get(revision)));
                     },
                     () -> unreachable.add(member.id())));
-        }
-        return list;
+            return entry;
+        });
     }
 }

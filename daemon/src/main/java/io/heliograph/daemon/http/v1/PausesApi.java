@@ -44,8 +44,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
 
     private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, Duration duration) {
         return writes.write(request, () -> service.pause("", null, duration, ""))
-                .thenApply(response -> ClusterJson.with(
-                        response,
+                .thenApply(response -> response.withField(
                         "pausedUntil",
                         Json.object().textNode(ClusterJson.deadline(node.state().pausedUntil()))));
     }

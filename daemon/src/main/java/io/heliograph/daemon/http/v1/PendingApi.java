@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 public final class PendingApi {
 
-    private static final int MAX_HEADS = 1_000;
+    private static final int MAX_HEADS = Json.MAX_ELEMENTS;
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private final Delivery delivery;

@@ -32,7 +32,7 @@ public record ReloadApi(Reload reload) {
             return ApiResponse.ok(body);
         } catch (ConfigurationException e) {
             ObjectNode extra = Json.object();
-            extra.set("problems", Json.array(lines(e)));
+            extra.set("problems", Json.list(lines(e), TextNode::valueOf));
             return ProblemKind.BAD_CONFIGURATION.response("nothing was changed: " + String.join("; ", lines(e)), extra);
         } catch (IOException e) {
             throw new HttpProblem(ProblemKind.RELOAD_FAILED, "nothing was changed: " + e.getMessage());

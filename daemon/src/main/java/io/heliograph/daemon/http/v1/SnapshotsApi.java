@@ -24,7 +24,7 @@ public record SnapshotsApi(LocalNode node) {
                         "GET",
                         "/v1/snapshots/newest",
                         RouteAccess.SECRET,
-                        request -> request.largeResponse(this::saveSnapshot));
+                        request -> ApiResponse.large(ApiResponse.JSON, this::saveSnapshot));
     }
 
     private ApiResponse takeSnapshot() {
@@ -32,11 +32,12 @@ public record SnapshotsApi(LocalNode node) {
         return ApiResponse.ok(Json.object().put("snapshotIndex", index));
     }
 
-    private ApiResponse saveSnapshot() {
+    private String saveSnapshot() {
         byte[] bytes = await(node.log().saveSnapshot(), "cannot save a snapshot: ");
-        return ApiResponse.ok(Json.object()
+        return Json.object()
                 .put("node", node.id())
-                .put("bytes", Base64.getEncoder().encodeToString(bytes)));
+                .put("bytes", Base64.getEncoder().encodeToString(bytes))
+                .toString();
     }
 
     private static <T> T await(CompletableFuture<T> snapshot, String failure) {

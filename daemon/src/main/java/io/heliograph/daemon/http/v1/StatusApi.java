@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -31,9 +32,8 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
         ObjectNode json = Json.object();
         json.set("headline", headline.worst().json());
         json.put("others", headline.others());
-        ArrayNode problems = json.putArray("problems");
-        headline.problems().forEach(problem -> problems.add(problem.json()));
-        json.set("pauses", Json.array(pauses()));
+        json.set("problems", Json.list(headline.problems(), Headline.Statement::json));
+        json.set("pauses", Json.list(pauses(), TextNode::valueOf));
         json.set("nodes", all);
         return json;
     }

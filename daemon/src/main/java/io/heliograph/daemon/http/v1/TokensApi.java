@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
@@ -30,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/tokens}: lists, creates and revokes the API tokens of the group. */
@@ -68,10 +68,6 @@ public final class TokensApi {
                 .add("DELETE", "/v1/tokens/{name}", RouteAccess.ADMIN, this::revoke);
     }
 
-    private Map<String, AccessToken> ofGroup() {
-        return node.state().tokens().byName();
-    }
-
     /** The hashes of this name in the tokens files of all nodes, by node; empty text if a file does not have it. */
     private Map<String, Optional<String>> inFiles(String name) {
         Map<String, Optional<String>> found = new TreeMap<>();
@@ -80,19 +76,19 @@ public final class TokensApi {
     }
 
     private ApiResponse list() {
-        ArrayNode list = Json.array();
-        accepted.ofFile()
-                .forEach((name, token) -> list.add(
-                        json(name, token.role().word(), token.clusters()).put("inFile", true)));
-        ofGroup()
-                .values()
-                .forEach(token -> list.add(json(token.name(), token.role(), token.clusters())
+        Stream<ObjectNode> inFile = accepted.ofFile().entrySet().stream().map(each -> json(
+                        each.getKey(),
+                        each.getValue().role().word(),
+                        each.getValue().clusters())
+                .put("inFile", true));
+        Stream<ObjectNode> inGroup = node.state().tokens().byName().values().stream()
+                .map(token -> json(token.name(), token.role(), token.clusters())
                         .put("inFile", false)
                         .put("createdBy", token.createdBy())
                         .put("created", time(token.createdAt()))
                         .put("expires", token.expiresAt() == 0 ? null : time(token.expiresAt()))
-                        .put("expired", token.isExpired(clock.millis()))));
-        return ApiResponse.ok(list);
+                        .put("expired", token.isExpired(clock.millis())));
+        return ApiResponse.ok(Json.list(Stream.concat(inFile, inGroup)));
     }
 
     private static ObjectNode json(String name, String role, List<String> clusters) {

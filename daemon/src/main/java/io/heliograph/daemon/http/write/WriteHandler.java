@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.write;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.daemon.auth.Caller;
@@ -200,10 +200,9 @@ public final class WriteHandler {
                 .put("revision", committed.revision().value())
                 .put("outcome", "committed")
                 .put("changed", committed.changed());
-        ArrayNode entries = body.putArray("entries");
-        committed.entries().forEach(entry -> entries.add(entry(entry)));
+        body.set("entries", Json.list(committed.entries(), WriteHandler::entry));
         if (!committed.deleted().isEmpty()) {
-            body.set("deleted", Json.array(committed.deleted()));
+            body.set("deleted", Json.list(committed.deleted(), TextNode::valueOf));
         }
         if (!committed.warnings().isEmpty()) {
             body.set("warnings", Json.array(committed.warnings()));

@@ -2,8 +2,11 @@ package io.heliograph.daemon.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.IntNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.http.Client;
@@ -25,10 +28,12 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -261,7 +266,7 @@ class ApiServerTest {
         List<Socket> silent = new ArrayList<>();
         try (ApiServer server = withShortTimeouts(port)) {
             server.serve(new Router()
-                    .add("GET", "/list", request -> request.largeResponse(() -> ApiResponse.text(200, list)))
+                    .add("GET", "/list", request -> ApiResponse.large("text/plain", () -> list))
                     .add("GET", "/x", request -> ApiResponse.text(200, "here")));
             Client client = new Client(port);
             await().atMost(Patience.seconds(10)).until(() -> {
@@ -279,6 +284,62 @@ class ApiServerTest {
                 each.close();
             }
             await().atMost(Patience.seconds(10)).until(() -> client.get("/list").status() == 200);
+        }
+    }
+
+    @Test
+    void when_clients_do_not_read_streamed_lists_then_they_are_disconnected_and_others_get_their_turn()
+            throws Exception {
+        int port = FreePorts.next();
+        // counts as more than all the memory for responses
+        List<String> endless = Collections.nCopies(Integer.MAX_VALUE, "x".repeat(1_000));
+        List<String> several = endless.subList(0, 200);
+        try (ApiServer server = withShortTimeouts(port);
+                Socket silent = new Socket("127.0.0.1", port)) {
+            server.serve(new Router()
+                    .add("GET", "/endless", request -> ApiResponse.ok(Json.list(endless, TextNode::valueOf)))
+                    .add("GET", "/several", request -> ApiResponse.ok(Json.list(several, TextNode::valueOf)))
+                    .add("GET", "/x", request -> ApiResponse.ok(Json.list(Stream.of(Json.object())))));
+            Client client = new Client(port);
+            write(silent, "GET /endless HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            assertThat(silent.getInputStream().read()).isPositive();
+
+            assertThat(client.get("/several").status()).isEqualTo(503);
+            assertThat(client.get("/x").body()).isEqualTo("[{}]");
+            await().atMost(Patience.seconds(10))
+                    .until(() -> client.get("/several").json().size() == several.size());
+        }
+    }
+
+    @Test
+    void when_an_element_of_a_list_fails_then_the_client_does_not_get_a_shorter_list() throws Exception {
+        int port = FreePorts.next();
+        try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
+            server.serve(new Router()
+                    .add(
+                            "GET",
+                            "/{last}",
+                            request -> ApiResponse.ok(
+                                    Json.list(Stream.iterate(Integer.parseInt(request.path("last")), left -> left - 1)
+                                            .map(left -> IntNode.valueOf(1 / left))))));
+
+            assertThat(new Client(port).get("/10").status()).isEqualTo(500);
+            assertThatThrownBy(() -> new Client(port).get("/100000")).hasCauseInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void when_no_more_writes_arrive_then_their_thread_ends() throws Exception {
+        int port = FreePorts.next();
+        CompletableFuture<Thread> writer = new CompletableFuture<>();
+        try (ApiServer server = TestNode.openServer("127.0.0.1:" + port)) {
+            server.serve(new Router().add("POST", "/x", request -> {
+                writer.complete(Thread.currentThread());
+                return ApiResponse.text(200, "");
+            }));
+            new Client(port).call("POST", "/x", "");
+
+            await().atMost(Patience.seconds(15)).until(() -> !writer.join().isAlive());
         }
     }
 

@@ -114,14 +114,21 @@ groups:
       - alert: HeliographNodeWarning
         # HeliographCertificateExpires already covers the node's own certificate
         expr: |
-          heliograph_node_warning{condition!="certificate-expires"} == 1
-          or heliograph_node_warning == 1
+          heliograph_node_warning{condition!~"certificate-expires|notifications-failing"} == 1
+          or heliograph_node_warning{condition="certificate-expires"} == 1
           unless on (job, instance) heliograph_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 10s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.condition }}"
           description: "The node works, but its next start or the next failover can fail. heliograph status says what to do."
+      - alert: HeliographNotificationsFailing
+        expr: heliograph_node_warning{condition="notifications-failing"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Notifications of {{ $labels.instance }} do not arrive"
+          description: "A receiver fails or is too slow, so that a dead master can go unnoticed. heliograph status has the reason."
       - alert: HeliographNotificationRejected
         expr: increase(heliograph_notifications_total{result="rejected"}[15m]) > 0
         labels: { severity: warning }

@@ -39,6 +39,7 @@ tests:
       - { series: 'heliograph_leader_changes_total{job="heliograph",instance="dc1"}', values: '0+1x80' }
       - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="http"}', values: '100000x80' }
       - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="rejected"}', values: '0x60 1x20' }
+      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="notifications-failing"}', values: '1x80' }
       - { series: 'heliograph_rejected_logins_total{job="heliograph",instance="dc1"}', values: '0x60 1x20' }
     promql_expr_test:
       - expr: 'count by (alertname, severity, instance) (ALERTS{alertstate="firing"})'
@@ -55,6 +56,7 @@ tests:
           - { value: 1, labels: '{alertname="HeliographStoreProblem", severity="warning", instance="dc2"}' }
           - { value: 1, labels: '{alertname="HeliographLeaderFlapping", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographCertificateExpires", severity="warning", instance="dc1"}' }
+          - { value: 1, labels: '{alertname="HeliographNotificationsFailing", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographNotificationRejected", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographLoginRejected", severity="warning", instance="dc1"}' }
 

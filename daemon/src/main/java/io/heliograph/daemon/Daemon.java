@@ -10,6 +10,7 @@ import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -43,6 +44,7 @@ import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.daemon.notify.Notifier;
 import io.heliograph.daemon.notify.Problems;
+import io.heliograph.daemon.notify.Receiver;
 import io.heliograph.daemon.notify.Receivers;
 import io.heliograph.daemon.stores.StoreManager;
 import io.heliograph.fsm.RegisteredCluster;
@@ -76,9 +78,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -162,7 +164,18 @@ public final class Daemon implements AutoCloseable {
 
         SelfCheck check = new SelfCheck(file, loader, configuration, InstantSource.system());
         parts.add(PeriodicTask.start("self-check", SelfCheck.PAUSE, check::round));
-        LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen, check::warnings);
+        List<Receiver> receivers = Receivers.of(configuration.notifications());
+        Notifier notifier = parts.add(new Notifier(
+                log,
+                machine::state,
+                receivers,
+                configuration.notifications().timeout(),
+                InstantSource.system(),
+                metrics::notified));
+        Supplier<List<NodeWarning>> warnings =
+                () -> Stream.concat(check.warnings().stream(), notifier.warnings().stream())
+                        .toList();
+        LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen, warnings);
         StoreEpochs epochs = new StoreEpochs(log, delivery, configuration.kv().masterPrefix());
         WriteService writes = writeService(node, epochs, parts.add(new AddressResolver()));
         Configuration.Topology databases = configuration.topology();
@@ -198,7 +211,9 @@ public final class Daemon implements AutoCloseable {
         delivery.start();
         topology.start();
         startTasks(node, writes, parts);
-        startNotifiers(node, writes, topology, status, metrics, parts);
+        if (!receivers.isEmpty()) {
+            startNotifier(notifier, new Problems(log, topology::conditions, status::problemsOfNodes), writes, parts);
+        }
         parts.add(new StartupCatchUp(log, delivery::open)).start();
         LOG.info(
                 "Node {} of group {} started: http {}, raft {}, data {}",
@@ -261,32 +276,10 @@ public final class Daemon implements AutoCloseable {
         parts.add(PeriodicTask.start("address-refresher", AddressRefresher.PAUSE, names::round));
     }
 
-    private static void startNotifiers(
-            LocalNode node,
-            WriteService writes,
-            Topology topology,
-            StatusApi status,
-            Metrics metrics,
-            OpenParts parts) {
-        List<Notifier.Receiver> receivers = Receivers.of(node.configuration().notifications());
-        if (receivers.isEmpty()) {
-            return;
-        }
-        Problems problems = new Problems(node.log(), topology::conditions, status::problemsOfNodes);
+    private static void startNotifier(Notifier notifier, Problems problems, WriteService writes, OpenParts parts) {
         parts.add(PeriodicTask.start("problems", Problems.PAUSE, problems::refresh));
-        Map<Notifier.Receiver, Long> accepted = new ConcurrentHashMap<>();
-        receivers.stream()
-                .map(receiver -> new Notifier(
-                        node.log(),
-                        node.machine()::state,
-                        problems,
-                        writes,
-                        receiver,
-                        accepted,
-                        InstantSource.system(),
-                        metrics::notified))
-                .toList() // all of them share the map before the first round
-                .forEach(notifier -> parts.add(PeriodicTask.start("notifier", Notifier.PAUSE, notifier::round)));
+        parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(problems, writes)))
+                .start();
     }
 
     /** Runs first, so that nothing is written to disk if a port is taken. */

@@ -167,7 +167,7 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAnyPackage(CLIENT_LIBRARIES));
         hold(noClasses()
-                .that(not(resideInAnyPackage(ROOT + "kv.consul..", DAEMON + ".cli.client")))
+                .that(not(resideInAnyPackage(ROOT + "kv.consul..", DAEMON + ".cli.client", DAEMON + ".notify")))
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("okhttp3.."));

@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -13,12 +14,15 @@ import picocli.CommandLine.Option;
         footer = "heliograph notify --test")
 final class NotifyCommand extends ClientCommand {
 
+    /** The node responds after two events, each of which can take the longest {@code notifications.timeout}. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(21);
+
     @Option(names = "--test", required = true, description = "Send a test event.")
     boolean test;
 
     @Override
     public Integer call() {
-        JsonNode results = api().call("POST", "/v1/notify", ApiClient.object());
+        JsonNode results = api(timeoutOr(TIMEOUT)).call("POST", "/v1/notify", ApiClient.object());
         if (!printedAsJson(results)) {
             results.properties()
                     .forEach(each -> printLine(each.getKey() + ": "

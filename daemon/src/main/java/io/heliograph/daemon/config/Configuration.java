@@ -189,14 +189,19 @@ public record Configuration(
      * @param url Webhook that receives each event as JSON by `POST`.
      * @param form Payload format of the webhook.
      * @param secretFile File with the routing key of PagerDuty; for others, with a token for the header `Authorization: Bearer`.
+     * @param proxy HTTP proxy for the webhook, as `http://[USER:PASSWORD@]HOST:PORT`, or `none`. If unset, the variables `https_proxy`,
+     *     `http_proxy` and `no_proxy` apply.
+     * @param timeout A command that runs longer is killed with its children, and a request that takes longer is cancelled. Both are retried.
      */
     public record Notifications(
             @Key @Nullable Path command,
             @Key(type = Key.URL) @Nullable String url,
             @Key(fallback = "event") NotificationForm form,
-            @Key @Nullable Path secretFile) {
-        /** No receivers. */
-        public static final Notifications NONE = new Notifications(null, null, NotificationForm.EVENT, null);
+            @Key @Nullable Path secretFile,
+            @Key(type = "http URL, or none") @Nullable String proxy,
+            @Key(fallback = "10s", range = "1s to 600s") Duration timeout) {
+        /** The value of {@code proxy} for direct connections. */
+        public static final String NO_PROXY = "none";
     }
 
     /**

@@ -140,14 +140,20 @@ public final class ConfigurationLoader {
     }
 
     private static void checkUrl(String text) {
-        String problem = "'" + text + "' is not a URL like http://10.0.1.5:3000";
+        if (!isUrl(text)) {
+            throw new IllegalArgumentException("'" + text + "' is not a URL like http://10.0.1.5:3000");
+        }
+    }
+
+    private static boolean isUrl(String text) {
         try {
             URI url = new URI(text);
-            if (url.getHost() == null || !("http".equals(url.getScheme()) || "https".equals(url.getScheme()))) {
-                throw new IllegalArgumentException(problem);
-            }
+            return url.getHost() != null
+                    && url.getPort() != 0
+                    && url.getPort() < 1 << 16
+                    && ("http".equals(url.getScheme()) || "https".equals(url.getScheme()));
         } catch (URISyntaxException e) {
-            throw new IllegalArgumentException(problem, e);
+            return false;
         }
     }
 
@@ -305,6 +311,13 @@ public final class ConfigurationLoader {
         String url = receivers.url();
         if (url != null) {
             check(at, "url", () -> checkUrl(url));
+        }
+        String proxy = receivers.proxy();
+        if (proxy != null && !proxy.equals(Notifications.NO_PROXY) && !(isUrl(proxy) && proxy.startsWith("http://"))) {
+            // without the value, which can hold a password
+            at.problem(
+                    "proxy",
+                    "should be none, or like http://proxy:3128; percent-encode special characters in a password");
         }
         checkProgram(at, "command", receivers.command());
         Path secret = receivers.secretFile();

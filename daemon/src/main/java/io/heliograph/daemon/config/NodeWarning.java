@@ -3,7 +3,8 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files. The node works, but its next start or the next failover can fail.
+ * A problem that a node finds in its own files, or with its notifications. The node works, but its next start, the next failover or the
+ * next alert can fail.
  *
  * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
  * @param command a complete command for the node's machine; empty if there is none
@@ -15,7 +16,8 @@ public record NodeWarning(Kind kind, String reason, String command) {
         CERTIFICATE_EXPIRED,
         CONFIGURATION_INVALID,
         CERTIFICATE_EXPIRES,
-        CONFIGURATION_CHANGED;
+        CONFIGURATION_CHANGED,
+        NOTIFICATIONS_FAILING;
 
         /** Name in the API, in metrics and in notifications. */
         public String text() {

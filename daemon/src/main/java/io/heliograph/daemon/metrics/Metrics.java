@@ -7,6 +7,7 @@ import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.text.SafeText;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.net.HostPort;
@@ -108,6 +109,7 @@ public final class Metrics implements DeliveryMetrics {
         // an alert on the first rejection needs the 0 before it
         notifications("accepted");
         notifications("rejected");
+        notifications("failed");
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
@@ -119,14 +121,15 @@ public final class Metrics implements DeliveryMetrics {
         leaderChanges.increment();
     }
 
-    /** Counts a notification. */
-    public void notified(boolean isAccepted) {
-        notifications(isAccepted ? "accepted" : "rejected").increment();
+    /** Counts a notification that was {@code accepted} or {@code rejected}, or an attempt that {@code failed}. */
+    public void notified(String result) {
+        notifications(result).increment();
     }
 
     private Counter notifications(String result) {
         return Counter.builder("heliograph.notifications")
-                .description("Notifications that receivers have accepted, or permanently rejected")
+                .description(
+                        "Notifications that receivers have accepted or permanently rejected, and attempts that failed")
                 .tags("result", result)
                 .register(registry);
     }
@@ -288,7 +291,7 @@ public final class Metrics implements DeliveryMetrics {
                 uncounted.add(Counter.builder("heliograph.master.changes")
                         .description("Master changes, by kind and by the name of the caller")
                         .tags("cluster", change.alias(), "kind", change.kind().text())
-                        .tags("by", change.by().isEmpty() ? "heliograph" : change.by())
+                        .tags("by", change.by().isEmpty() ? "heliograph" : SafeText.line(change.by()))
                         .register(registry));
             }
         }

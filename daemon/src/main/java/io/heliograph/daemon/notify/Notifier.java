@@ -1,223 +1,263 @@
 package io.heliograph.daemon.notify;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
-import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.ReplicatedLog;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an event for each master change, and when the condition of a monitored cluster, a node or a store changes. Only
- * the leader sends, and it retries until the receiver accepts. Delivery is at least once: the Raft log records the
- * newest master change that all receivers have accepted, and the next leader resumes from there. A new leader also
- * repeats the current conditions.
+ * Sends an event for each master change, and when the condition of a monitored cluster, a node or a store changes. Only the leader sends,
+ * through an {@link Outbox} for each receiver.
  *
- * <p>Threads: one, which calls {@link #round}. Each receiver has a notifier and a thread of its own.
+ * <p>Delivery is at least once. The Raft log records the revision up to which all receivers have accepted all master changes. To keep the
+ * next leader from repeating the newer ones and the current conditions, followers also copy the leader's progress, in memory.
+ *
+ * <p>Threads: one calls {@link #round}; any may call the other methods.
  */
-public final class Notifier {
+public final class Notifier implements AutoCloseable {
 
     public static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Older master changes are not sent, for example when a group gets its first receiver. */
+    private static final Duration PAUSE_WHILE_SENDING = Duration.ofMillis(20);
+    private static final Duration COPY_TIMEOUT = Duration.ofSeconds(30);
+    /** A leader does not take up older master changes, for example when a group gets its first receiver. */
     private static final Duration MAX_EVENT_AGE = Duration.ofHours(1);
+    /** Limits the memory that a receiver costs while it is down. */
+    private static final int MAX_CHANGES = 10_000;
     /** A condition that ends sooner is not sent. */
     private static final Duration MIN_CONDITION_DURATION = Duration.ofSeconds(10);
-    /** Upper bound of the exponential backoff. */
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+    /** Followers learn of a condition at this age, before the leader can send it and die. */
+    private static final Duration ANNOUNCED_CONDITION_DURATION = Duration.ofSeconds(7);
 
-    private static final String NONE = "none";
-    private static final String UNKNOWN = "unknown";
-    private static final Problem RESOLVED = new Problem(NONE, Severity.OK, "all is well again", "");
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
 
-    /** Where events go. */
-    public interface Receiver {
-        /**
-         * @throws RejectedException if the receiver permanently rejects this event
-         * @throws IOException if the event was not accepted; it is sent again later
-         */
-        void accept(ObjectNode event) throws IOException;
-    }
+    private record Seen(Problem problem, Instant since) {}
 
-    /** A permanent rejection: the event is dropped, and the next one is sent. */
-    static final class RejectedException extends IOException {
-        RejectedException(String message) {
-            super(message);
-        }
-    }
+    private record Reported(Subject subject, String condition) {}
 
-    private record Seen(String condition, Instant since) {}
+    /** What one receiver has got; see {@link Outbox#accepted} and {@link Outbox#reported}. */
+    private record Progress(Set<String> accepted, List<Reported> reported) {}
 
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
-    private final Problems problems;
-    private final WriteService writes;
-    private final Receiver receiver;
     private final InstantSource clock;
-    private final Consumer<Boolean> sent;
-    /** The last condition that this leader has sent for each subject. */
-    private final Map<Subject, String> reported = new HashMap<>();
+    private final Consumer<String> counter;
+    private final List<Outbox> outboxes;
+    private final GroupQuery<String, Map<String, Progress>> progressQuery;
+    /** The master changes that the Raft log does not record as accepted, by id, oldest first. */
+    private final Map<String, Event> changes = new LinkedHashMap<>();
 
-    private final Map<Subject, Seen> seen = new HashMap<>();
-    /** Revision of the newest master change that each receiver has accepted. */
-    private final Map<Receiver, Long> accepted;
+    private final Map<Subject, Seen> seen = new LinkedHashMap<>();
+    /** By receiver; empty until this node has led, or has heard from a leader. */
+    private volatile Map<String, Progress> progress = Map.of();
 
-    private long newest;
-    private int failures;
-    private Instant nextAttempt = Instant.EPOCH;
+    private volatile CompletableFuture<Map<String, Progress>> copying = new CompletableFuture<>();
+    private volatile List<NodeWarning> warnings = List.of();
 
     /**
-     * @param accepted shared by the notifiers of all receivers; a concurrent map
-     * @param sent called for each event, with true if it was accepted, and false if it was permanently rejected
+     * @param receivers closed with this notifier
+     * @param timeout of one attempt
+     * @param counter called with {@code accepted} or {@code rejected} for each event, and with {@code failed} for each attempt that is
+     *     repeated
      */
     public Notifier(
             ReplicatedLog log,
             Supplier<ReplicatedState> state,
-            Problems problems,
-            WriteService writes,
-            Receiver receiver,
-            Map<Receiver, Long> accepted,
+            List<Receiver> receivers,
+            Duration timeout,
             InstantSource clock,
-            Consumer<Boolean> sent) {
+            Consumer<String> counter) {
         this.log = log;
         this.state = state;
-        this.problems = problems;
-        this.writes = writes;
-        this.receiver = receiver;
-        this.accepted = accepted;
-        accepted.put(receiver, 0L);
         this.clock = clock;
-        this.sent = sent;
+        this.counter = counter;
+        this.outboxes = receivers.stream()
+                .map(each -> new Outbox(each, timeout, counter))
+                .toList();
+        this.progressQuery = GroupQuery.of(log, "notified", new GroupQuery.Type<>() {}, () -> progress);
+        log.onLeadershipChange(() -> copying.complete(Map.of()));
     }
 
-    /** Sends all pending events if this node is the leader. Blocks while the receiver runs; failures are retried in a later call. */
-    public void round() {
+    /**
+     * Sends what is due, or follows the leader's progress. Waits for the Raft log or the leader, but never for a receiver.
+     *
+     * @return the pause before the next call
+     */
+    public Duration round(Problems problems, WriteService writes) {
         if (!log.status().isLeader()) {
-            // if this node becomes the leader, it must report whether these conditions have ended
-            reported.clear();
-            problems.all().keySet().forEach(subject -> reported.put(subject, UNKNOWN));
-            seen.clear();
-            return;
+            follow(problems);
+            return PAUSE;
         }
         Instant now = clock.instant();
-        if (now.isBefore(nextAttempt)) {
-            return;
+        List<MasterChange> history = state.get().history().all();
+        updateChanges(history, now);
+        updateConditions(problems.all(), now);
+        List<Event> events = conditions(MIN_CONDITION_DURATION, now);
+        events.addAll(changes.values());
+        events.sort(Comparator.comparing(Event::priority));
+        boolean isSending = false;
+        for (Outbox outbox : outboxes) {
+            isSending |= outbox.send(events, now);
         }
-        try {
-            sendMasterChanges(now);
-            sendConditions(now);
-            failures = 0;
-        } catch (IOException | RuntimeException e) {
-            Duration backoff = Duration.ofSeconds(1L << Math.min(failures, 6));
-            nextAttempt = now.plus(backoff.compareTo(MAX_BACKOFF) < 0 ? backoff : MAX_BACKOFF);
-            if (failures++ == 0) {
-                LOG.warn("Cannot send a notification; retrying: {}", e.toString());
+        publishState(now);
+        if (isSending) {
+            return PAUSE_WHILE_SENDING;
+        }
+        recordAccepted(history, writes);
+        return PAUSE;
+    }
+
+    private void follow(Problems problems) {
+        outboxes.forEach(Outbox::stop);
+        warnings = List.of();
+        changes.clear();
+        seen.clear();
+        log.status().leader().ifPresent(this::copyProgress);
+        for (Outbox outbox : outboxes) {
+            Progress known = progress.get(outbox.receiver.name());
+            outbox.accepted.clear();
+            outbox.reported.clear();
+            if (known == null) {
+                // a leader may have sent these, so their end must be sent
+                problems.all().keySet().forEach(subject -> outbox.reported.put(subject, Outbox.UNKNOWN));
+            } else {
+                outbox.accepted.addAll(known.accepted());
+                known.reported().forEach(each -> outbox.reported.put(each.subject(), each.condition()));
             }
         }
     }
 
-    private void sendMasterChanges(Instant now) throws IOException {
-        newest = Math.max(newest, state.get().notified());
-        long before = newest;
-        List<MasterChange> pending = new ArrayList<>(state.get().history().all());
-        pending.removeIf(change -> change.revision().value() <= before);
-        try {
-            for (MasterChange change : pending) {
-                Instant time = Instant.ofEpochMilli(change.decidedAt());
-                if (Duration.between(time, now).compareTo(MAX_EVENT_AGE) < 0) {
-                    send(event("master-changed", new Subject(Subject.CLUSTER, change.alias()))
-                            .put("kind", change.kind().text())
-                            .put(
-                                    "text",
-                                    change.alias() + ": master changed from " + change.from() + " to " + change.to()
-                                            + " (" + cause(change) + ")")
-                            .put("from", change.from().toString())
-                            .put("to", change.to().toString())
-                            .put("by", change.by())
-                            .put("reason", change.reason())
-                            .put("revision", change.revision().value())
-                            .put("time", time.toString()));
-                }
-                newest = change.revision().value();
-            }
-        } finally {
-            accepted.put(receiver, newest);
-            long byAll = Collections.min(accepted.values());
-            if (byAll > state.get().notified()) {
-                writes.append(new Command.RecordNotified(byAll));
-            }
+    /** Waits for a slow leader, but only while it leads, because this node may have to take over. */
+    private void copyProgress(String leader) {
+        CompletableFuture<Map<String, Progress>> response = progressQuery.send(leader, "", COPY_TIMEOUT);
+        copying = response;
+        if (log.status().leader().equals(Optional.of(leader))) {
+            Map<String, Progress> copy =
+                    response.exceptionally(failure -> Map.of()).join();
+            progress = copy.isEmpty() ? progress : copy;
         }
     }
 
-    /** The kind, and the reason unless it only repeats the kind, as the default reason of a switchover does. */
-    private static String cause(MasterChange change) {
-        String kind = change.kind().text();
-        return change.reason().isEmpty() || change.reason().equals(kind) ? kind : kind + ": " + change.reason();
-    }
-
-    private void sendConditions(Instant now) throws IOException {
-        Map<Subject, Problem> current = problems.all();
-        Set<Subject> subjects = new HashSet<>(current.keySet());
-        subjects.addAll(reported.keySet());
-        seen.keySet().retainAll(subjects);
-        for (Subject subject : subjects) {
-            Problem problem = current.getOrDefault(subject, RESOLVED);
-            Seen last = seen.get(subject);
-            if (last == null || !last.condition().equals(problem.condition())) {
-                last = new Seen(problem.condition(), now);
-                seen.put(subject, last);
-            }
-            if (!problem.condition().equals(reported.getOrDefault(subject, NONE))
-                    && Duration.between(last.since(), now).compareTo(MIN_CONDITION_DURATION) >= 0) {
-                send(event("condition", subject)
-                        .put(
-                                "text",
-                                (problem.equals(RESOLVED)
-                                                ? subject.name() + ": " + problem.message()
-                                                : subject.sentence(problem.message()))
-                                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command()))
-                        .put("condition", problem.condition())
-                        .put("severity", problem.severity().text())
-                        .put("message", problem.message())
-                        .put("command", problem.command())
-                        .put("time", last.since().toString()));
-                reported.put(subject, problem.condition());
+    private void updateChanges(List<MasterChange> history, Instant now) {
+        long notified = state.get().notified();
+        changes.values().removeIf(event -> revision(event) <= notified);
+        for (MasterChange change : history) {
+            if (change.revision().value() > notified
+                    && !Outbox.hasLasted(Instant.ofEpochMilli(change.decidedAt()), MAX_EVENT_AGE, now)) {
+                changes.computeIfAbsent(Event.idOf(change), id -> Event.of(change));
             }
         }
-        reported.values().removeIf(NONE::equals);
+        while (changes.size() > MAX_CHANGES) {
+            Event oldest = changes.values().iterator().next();
+            changes.remove(oldest.id());
+            if (isPending(oldest)) {
+                LOG.warn("A notification was dropped, because {} newer ones wait: {}", MAX_CHANGES, oldest.json());
+                counter.accept("rejected");
+            }
+        }
+        outboxes.forEach(outbox -> outbox.accepted.retainAll(changes.keySet()));
     }
 
-    private void send(ObjectNode event) throws IOException {
-        try {
-            receiver.accept(event);
-            sent.accept(true);
-        } catch (RejectedException e) {
-            LOG.warn("A notification was rejected, and is not repeated: {}: {}", e.getMessage(), event);
-            sent.accept(false);
+    private void updateConditions(Map<Subject, Problem> problems, Instant now) {
+        Map<Subject, Problem> current = new HashMap<>(problems);
+        outboxes.forEach(
+                outbox -> outbox.reported.keySet().forEach(subject -> current.putIfAbsent(subject, Problem.RESOLVED)));
+        seen.keySet().retainAll(current.keySet());
+        current.forEach((subject, problem) -> seen.merge(
+                subject,
+                new Seen(problem, now),
+                (last, next) -> last.problem().condition().equals(problem.condition())
+                        ? new Seen(problem, last.since())
+                        : next));
+    }
+
+    /** The conditions and recoveries that have lasted for this long. */
+    private List<Event> conditions(Duration time, Instant now) {
+        return seen.entrySet().stream()
+                .filter(each -> Outbox.hasLasted(each.getValue().since(), time, now))
+                .map(each -> Event.of(
+                        each.getKey(),
+                        each.getValue().problem(),
+                        each.getValue().since()))
+                .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /** Updates what other threads read. */
+    private void publishState(Instant now) {
+        List<Event> announced = conditions(ANNOUNCED_CONDITION_DURATION, now);
+        Map<String, Progress> next = new HashMap<>();
+        for (Outbox outbox : outboxes) {
+            Map<Subject, String> reported = new HashMap<>(outbox.reported);
+            announced.stream()
+                    .filter(outbox::isPending)
+                    .forEach(event -> reported.put(event.subject(), Outbox.UNKNOWN));
+            List<Reported> list = new ArrayList<>();
+            reported.forEach((subject, condition) -> list.add(new Reported(subject, condition)));
+            next.put(outbox.receiver.name(), new Progress(Set.copyOf(outbox.accepted), list));
+        }
+        progress = next;
+        String reason = outboxes.stream()
+                .flatMap(outbox -> outbox.problem(now).stream())
+                .collect(Collectors.joining("; "));
+        warnings = reason.isEmpty()
+                ? List.of()
+                : List.of(new NodeWarning(NodeWarning.Kind.NOTIFICATIONS_FAILING, reason, "heliograph notify --test"));
+    }
+
+    private void recordAccepted(List<MasterChange> history, WriteService writes) {
+        long firstPending = changes.values().stream()
+                .filter(this::isPending)
+                .mapToLong(Notifier::revision)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        long accepted = history.stream()
+                .mapToLong(change -> change.revision().value())
+                .filter(revision -> revision < firstPending)
+                .max()
+                .orElse(0);
+        if (accepted > state.get().notified()) {
+            writes.append(new Command.RecordNotified(accepted));
         }
     }
 
-    private static ObjectNode event(String type, Subject subject) {
-        return JsonNodeFactory.instance.objectNode().put("event", type).put(subject.type(), subject.name());
+    private boolean isPending(Event event) {
+        return outboxes.stream().anyMatch(outbox -> outbox.isPending(event));
+    }
+
+    private static long revision(Event change) {
+        return change.json().path("revision").asLong();
+    }
+
+    /** One warning while this node leads and a receiver fails, is too slow, or has rejected an event; otherwise none. */
+    public List<NodeWarning> warnings() {
+        return warnings;
+    }
+
+    /** Kills the running commands. Call it after the last {@link #round}. */
+    @Override
+    public void close() {
+        outboxes.forEach(outbox -> outbox.receiver.close());
     }
 }

@@ -40,7 +40,10 @@ public final class Problems {
      * @param message one sentence; for a node or a store, without its subject, such as {@code is down}
      * @param command the suggested command; empty if there is none
      */
-    public record Problem(String condition, Severity severity, String message, String command) {}
+    public record Problem(String condition, Severity severity, String message, String command) {
+
+        static final Problem RESOLVED = new Problem("none", Severity.OK, "all is well again", "");
+    }
 
     private final ReplicatedLog log;
     private final Supplier<Map<String, ClusterStatus>> clusters;

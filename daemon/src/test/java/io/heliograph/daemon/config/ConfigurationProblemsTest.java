@@ -131,6 +131,13 @@ class ConfigurationProblemsTest {
     }
 
     @Test
+    void when_the_proxy_is_invalid_then_the_problem_does_not_repeat_its_password() {
+        expect(
+                MINIMAL + "notifications: { proxy: 'socks5://ann:s3cret@proxy' }\n",
+                "h.yaml:8: notifications.proxy: should be none, or like http://proxy:3128; percent-encode special characters in a password");
+    }
+
+    @Test
     void when_a_key_is_unknown_then_a_similar_key_or_all_keys_are_suggested() {
         expect(
                 MINIMAL.replace("election", "") + "snapshots: {}\nzzz: 1\n",

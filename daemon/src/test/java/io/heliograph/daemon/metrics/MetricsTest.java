@@ -244,6 +244,13 @@ class MetricsTest {
         assertThat(metrics.scrape()).contains("db2:1").doesNotContain("heliograph_master_changes_total{");
     }
 
+    @Test
+    void when_a_caller_has_control_characters_in_its_name_then_the_label_has_none() {
+        Metrics metrics = new Metrics();
+        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "a\r\u001b\"b")), alias -> true);
+        assertThat(metrics.scrape()).contains("{by=\"a??\\\"b\",");
+    }
+
     @ParameterizedTest
     @EnumSource(StoreStatus.State.class)
     void when_a_store_is_in_a_state_then_its_gauges_show_it_and_its_counters_start_at_zero(StoreStatus.State state) {

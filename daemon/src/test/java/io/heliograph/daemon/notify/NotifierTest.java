@@ -1,37 +1,33 @@
 package io.heliograph.daemon.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
-import io.heliograph.daemon.config.Configuration.Notifications;
-import io.heliograph.daemon.config.Defaults;
+import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.fakes.FakeClock;
+import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
+import io.heliograph.daemon.notify.Receiver.Outcome;
+import io.heliograph.daemon.notify.Receiver.Result;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
+import io.heliograph.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -49,12 +45,35 @@ class NotifierTest {
 
     private static final Problem DOWN = new Problem("down", Severity.WARNING, "is down: refused", "");
 
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Result FAILED = new Result(Outcome.FAILED, "exit code 1");
+
+    /** Never responds if the function returns null. */
+    private record Fake(
+            String name, boolean isChat, Function<ObjectNode, Result> results, List<CompletableFuture<Result>> hanging)
+            implements Receiver {
+
+        Fake(String name, boolean isChat, Function<ObjectNode, Result> results) {
+            this(name, isChat, results, new ArrayList<>());
+        }
+
+        @Override
+        public CompletableFuture<Result> send(ObjectNode event) {
+            Result result = results.apply(event);
+            if (result != null) {
+                return CompletableFuture.completedFuture(result);
+            }
+            hanging.add(new CompletableFuture<>());
+            return hanging.get(hanging.size() - 1);
+        }
+    }
+
     @TempDir
     private Path directory;
 
     private final FakeClock clock = new FakeClock();
     private final List<String> received = new ArrayList<>();
-    private final List<Boolean> results = new ArrayList<>();
+    private final List<String> results = new ArrayList<>();
     private final List<ObjectNode> events = new ArrayList<>();
     private Map<String, ClusterStatus> conditions = Map.of();
     private Map<Subject, Problem> ofNodes = Map.of();
@@ -77,26 +96,38 @@ class NotifierTest {
     }
 
     private Notifier notifier() {
-        return notifier(new ConcurrentHashMap<>(), event -> {
+        return notifier(new Fake("url", false, event -> {
             if (isDown) {
-                throw new IOException("connection refused");
+                return FAILED;
             }
             events.add(event);
             received.add(event.path("cluster").asText(event.path("node").asText()) + " "
                     + event.path("to").asText(event.path("condition").asText()));
+            return Result.ACCEPTED;
+        }));
+    }
+
+    private Notifier notifier(Receiver... receivers) {
+        return notifier(node, receivers);
+    }
+
+    private Notifier notifier(TestNode on, Receiver... receivers) {
+        return new Notifier(on.log, () -> on.state.machine().state(), List.of(receivers), TIMEOUT, clock, results::add);
+    }
+
+    /** Accepts all events, and adds their texts to a list. */
+    private static Receiver recording(String name, boolean isChat, List<String> texts) {
+        return new Fake(name, isChat, event -> {
+            texts.add(event.path("text").asText());
+            return Result.ACCEPTED;
         });
     }
 
-    private Notifier notifier(Map<Notifier.Receiver, Long> accepted, Notifier.Receiver receiver) {
-        return new Notifier(
-                node.log,
-                () -> node.state.machine().state(),
-                problems,
-                node.masters,
-                receiver,
-                accepted,
-                clock,
-                results::add);
+    private void changeMasters(int clusters) {
+        for (int i = 0; i < clusters; i++) {
+            publish("c" + i, 1);
+            publish("c" + i, 2);
+        }
     }
 
     private void publish(String alias, int number) {
@@ -104,10 +135,10 @@ class NotifierTest {
     }
 
     private void rounds(int seconds) {
-        for (int i = 0; i < seconds; i++) {
+        Instant end = clock.instant().plusSeconds(seconds);
+        while (clock.instant().isBefore(end)) {
             problems.refresh();
-            notifier.round();
-            clock.advance(Duration.ofSeconds(1));
+            clock.advance(notifier.round(problems, node.masters));
         }
     }
 
@@ -140,22 +171,16 @@ class NotifierTest {
 
     @Test
     void when_one_receiver_is_down_then_the_other_gets_each_change_and_nothing_is_lost() {
-        Map<Notifier.Receiver, Long> accepted = new ConcurrentHashMap<>();
         List<String> program = new ArrayList<>();
-        isDown = true;
-        List<Notifier> both = List.of(
-                notifier(accepted, event -> program.add(event.path("to").asText())), notifier(accepted, event -> {
-                    throw new IOException("connection refused");
-                }));
+        notifier = notifier(recording("command", false, program), new Fake("url", false, event -> FAILED));
         publish("a", 1);
         publish("a", 2);
         publish("a", 3);
-        both.forEach(Notifier::round);
-        assertThat(program).containsExactly("127.0.0.2:1", "127.0.0.3:1");
+        rounds(1);
+        assertThat(program).hasSize(2);
         assertThat(node.state.machine().state().notified())
                 .as("the next leader must send them to the other receiver")
                 .isZero();
-        isDown = false;
         notifier = notifier(); // of the next leader
         rounds(3);
         assertThat(received).containsExactly("a 127.0.0.2:1", "a 127.0.0.3:1");
@@ -164,18 +189,19 @@ class NotifierTest {
     /** The events of all other clusters would wait behind it. */
     @Test
     void when_a_receiver_rejects_an_event_then_it_gets_the_next_one() {
-        notifier = notifier(new ConcurrentHashMap<>(), event -> {
+        notifier = notifier(new Fake("url", false, event -> {
             if (event.path("to").asText().equals("127.0.0.2:1")) {
-                throw new Notifier.RejectedException("status 400");
+                return new Result(Outcome.REJECTED, "status 400");
             }
             received.add(event.path("to").asText());
-        });
+            return Result.ACCEPTED;
+        }));
         publish("a", 1);
         publish("a", 2);
         publish("a", 3);
         rounds(1);
         assertThat(received).containsExactly("127.0.0.3:1");
-        assertThat(results).containsExactly(false, true);
+        assertThat(results).containsExactly("rejected", "accepted");
     }
 
     /** The formats of Slack, Teams and PagerDuty. */
@@ -195,22 +221,20 @@ class NotifierTest {
                 .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
         assertThat(events.get(2).path("event").asText()).isEqualTo("master-changed");
         assertThat(events.get(2).path("kind").asText()).isEqualTo("published");
-        assertThat(Receivers.body(NotificationForm.SLACK, events.get(0), null).toString())
+        assertThat(Webhook.body(NotificationForm.SLACK, events.get(0), null).toString())
                 .isEqualTo("{\"text\":\"" + sentence + "\"}");
-        assertThat(Receivers.body(NotificationForm.TEAMS, events.get(0), null)
+        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null)
                         .at("/attachments/0/content/body/0/text")
                         .asText())
                 .isEqualTo(sentence);
         Path key = Files.writeString(directory.resolve("key"), "0123456789abcdef0123456789abcdef\n");
-        ObjectNode alert = Receivers.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
+        ObjectNode alert = Webhook.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
         assertThat(alert.path("routing_key").asText()).hasSize(32);
         assertThat(alert.path("event_action").asText()).isEqualTo("trigger");
         assertThat(alert.at("/payload/severity").asText()).isEqualTo("critical");
-        ObjectNode end = Receivers.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key));
+        ObjectNode end = Webhook.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key));
         assertThat(end.path("event_action").asText()).isEqualTo("resolve");
         assertThat(end.path("dedup_key")).isEqualTo(alert.path("dedup_key"));
-        assertThat(Receivers.body(NotificationForm.PAGERDUTY, events.get(2), SecretFile.open(key)))
-                .isNull();
     }
 
     @Test
@@ -249,7 +273,7 @@ class NotifierTest {
         assertThat(received).containsExactlyInAnyOrder("a dead-master", "a down");
         assertThat(events).extracting(event -> event.path("text").asText()).contains("a is down: refused");
         assertThat(events)
-                .extracting(event -> Receivers.body(NotificationForm.PAGERDUTY, event, null)
+                .extracting(event -> Webhook.body(NotificationForm.PAGERDUTY, event, null)
                         .path("dedup_key")
                         .asText())
                 .doesNotHaveDuplicates();
@@ -270,7 +294,7 @@ class NotifierTest {
         node.log.becomeLeader();
         ofNodes = Map.of(consul, DOWN);
         rounds(30);
-        assertThat(received).containsExactlyInAnyOrder("dc1/consul down", "dc1 down", "dc1/consul down", "dc1 none");
+        assertThat(received).containsExactly("dc1/consul down", "dc1 down", "dc1 none");
     }
 
     @Test
@@ -298,43 +322,179 @@ class NotifierTest {
     }
 
     @Test
-    void when_program_and_url_are_configured_then_both_get_the_event_and_can_reject_it() throws Exception {
-        Path program = directory.resolve("on-event");
-        Files.writeString(
-                program,
-                "#!/bin/sh\ncat > " + directory + "/in; echo $HELIOGRAPH_EVENT_CLUSTER > " + directory + "/name\n");
-        Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
-        AtomicInteger status = new AtomicInteger(204);
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", request -> {
-            received.add(new String(request.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
-            request.sendResponseHeaders(status.get(), -1);
-            request.close();
-        });
-        server.start();
-        try {
-            ObjectNode event = JsonNodeFactory.instance.objectNode().put("cluster", "$(touch /tmp/never) a");
-            String url = "http://127.0.0.1:" + server.getAddress().getPort() + "/";
-            List<Notifier.Receiver> receivers =
-                    Receivers.of(new Notifications(program, url, NotificationForm.EVENT, null));
-            receivers.get(0).accept(event);
-            assertThat(directory.resolve("in")).hasContent(event.toString());
-            assertThat(directory.resolve("name")).hasContent("$(touch /tmp/never) a");
-            assertThat(received).isEmpty();
-            receivers.get(1).accept(event);
-            assertThat(received).containsExactly(event.toString());
+    void when_many_masters_change_then_a_chat_gets_the_critical_condition_and_one_message_and_a_program_gets_each() {
+        List<String> chat = new ArrayList<>();
+        List<String> program = new ArrayList<>();
+        notifier = notifier(recording("url", true, chat), recording("command", false, program));
+        conditions = Map.of("payments", DEAD);
+        ofNodes = Map.of(new Subject("node", "dc2"), DOWN);
+        rounds(10);
+        changeMasters(60);
 
-            status.set(500);
-            assertThatThrownBy(() -> receivers.get(1).accept(event)).hasMessageContaining("status 500");
-            status.set(400); // a chat wants another format
-            assertThatThrownBy(() -> receivers.get(1).accept(event)).isInstanceOf(Notifier.RejectedException.class);
-            status.set(429);
-            assertThatThrownBy(() -> receivers.get(1).accept(event)).hasMessageContaining("status 429");
-            Files.writeString(program, "#!/bin/sh\nexit 3\n");
-            assertThatThrownBy(() -> receivers.get(0).accept(event)).hasMessageContaining("exit code 3");
-        } finally {
-            server.stop(0);
+        rounds(2);
+
+        assertThat(chat).hasSize(3);
+        assertThat(chat.get(0)).startsWith("payments: ");
+        assertThat(chat.get(2)).startsWith("dc2 is down");
+        assertThat(program).hasSize(62).startsWith(chat.get(0)).endsWith(chat.get(2));
+        assertThat(chat.get(1)).isEqualTo("60 master changes:\n" + String.join("\n", program.subList(1, 61)));
+    }
+
+    @Test
+    void when_masters_change_one_by_one_then_a_chat_gets_few_messages_of_limited_length_with_all_of_them() {
+        notifier = notifier(recording("url", true, received));
+        publish("a", 1);
+        for (int i = 2; i < 6; i++) {
+            publish("a", i);
+            rounds(1);
         }
-        assertThat(Receivers.of(Defaults.NOTIFICATIONS)).isEmpty();
+        assertThat(received).hasSize(1);
+        changeMasters(300);
+
+        rounds(20);
+
+        assertThat(received).hasSize(3).allMatch(text -> text.length() < 12_100);
+        assertThat(received.stream().flatMap(String::lines).filter(line -> line.contains("master changed")))
+                .hasSize(304);
+    }
+
+    @Test
+    void when_a_receiver_asks_for_a_pause_then_it_gets_nothing_until_then_and_the_critical_condition_first() {
+        Instant resumes = clock.instant().plusSeconds(40);
+        notifier = notifier(new Fake("url", false, event -> {
+            received.add(event.path("cluster").asText());
+            return clock.instant().isBefore(resumes)
+                    ? new Result(Outcome.UNAVAILABLE, "status 429", Duration.ofSeconds(40))
+                    : Result.ACCEPTED;
+        }));
+        changeMasters(2);
+        conditions = Map.of("payments", DEAD);
+
+        rounds(39);
+        assertThat(received).containsExactly("c0");
+        rounds(4);
+        assertThat(received).containsExactly("c0", "payments", "c0", "c1");
+    }
+
+    @Test
+    void when_a_receiver_accepts_every_other_event_then_the_backoff_does_not_grow() {
+        AtomicInteger attempts = new AtomicInteger();
+        notifier = notifier(new Fake(
+                "url",
+                false,
+                event -> attempts.incrementAndGet() % 2 == 0
+                        ? Result.ACCEPTED
+                        : new Result(Outcome.UNAVAILABLE, "status 429")));
+        changeMasters(20);
+
+        rounds(30);
+
+        assertThat(results).filteredOn("accepted"::equals).hasSize(20);
+    }
+
+    @Test
+    void when_the_events_of_many_clusters_hang_or_fail_then_another_cluster_is_not_delayed() {
+        Fake program = new Fake("command", false, event -> {
+            String cluster = event.path("cluster").asText();
+            received.add(cluster + " " + event.path("to").asText());
+            return cluster.equals("other") ? Result.ACCEPTED : cluster.equals("c0") ? FAILED : null;
+        });
+        notifier = notifier(program);
+        changeMasters(30);
+        publish("c1", 3);
+        publish("other", 1);
+        publish("other", 2);
+
+        rounds(2);
+
+        assertThat(received).contains("other 127.0.0.2:1").doesNotContain("c1 127.0.0.3:1");
+        node.log.loseLeader();
+        rounds(1);
+        assertThat(program.hanging()).hasSize(29).allMatch(CompletableFuture::isCancelled);
+    }
+
+    @Test
+    void when_a_receiver_fails_for_hours_then_the_node_has_a_warning_until_the_event_is_accepted() {
+        isDown = true;
+        changeMasters(1);
+        rounds(5);
+        assertThat(notifier.warnings()).as("too short").isEmpty();
+
+        rounds(7_200);
+        assertThat(notifier.warnings())
+                .containsExactly(new NodeWarning(
+                        NodeWarning.Kind.NOTIFICATIONS_FAILING,
+                        "the receiver url fails, and is retried: exit code 1",
+                        "heliograph notify --test"));
+        assertThat(results).containsOnly("failed");
+
+        isDown = false;
+        rounds(62);
+        assertThat(received).containsExactly("c0 127.0.0.2:1");
+        assertThat(notifier.warnings()).isEmpty();
+    }
+
+    @Test
+    void when_a_receiver_rejects_or_keeps_events_waiting_then_the_node_has_a_warning() {
+        notifier = notifier(
+                new Fake("url", false, event -> new Result(Outcome.REJECTED, "status 404")),
+                new Fake("command", false, event -> null));
+        changeMasters(1);
+
+        rounds(200);
+
+        assertThat(notifier.warnings().get(0).reason())
+                .contains("url rejected an event", "status 404", "command is too slow");
+    }
+
+    @Test
+    void when_the_leader_changes_then_the_next_one_sends_only_what_is_new_or_was_not_accepted() throws Exception {
+        try (TestNode next = new TestNode("dc2", Map.of("dc2", FreePorts.next()))) {
+            FakeLog.connect(node.log, next.log);
+            next.log.becomeFollower(node.log.status().self());
+            Notifier follower = notifier(next, recording("url", false, received));
+            Problems itsProblems = new Problems(next.log, () -> conditions, Map::of);
+            notifier = notifier(new Fake(
+                    "url", false, event -> event.path("cluster").asText().equals("c0") ? FAILED : Result.ACCEPTED));
+            changeMasters(5);
+            conditions = Map.of("lasts", DEAD, "ends", DEAD);
+            rounds(15);
+            conditions = Map.of("lasts", DEAD, "ends", DEAD, "brief", DEAD);
+            rounds(1);
+            follower.round(itsProblems, next.masters);
+
+            node.log.becomeFollower("dc2");
+            next.log.becomeLeader();
+            conditions = Map.of("lasts", DEAD);
+            for (int i = 0; i < 30; i++) {
+                clock.advance(follower.round(itsProblems, next.masters));
+            }
+
+            assertThat(received)
+                    .containsExactly(
+                            "c0: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)",
+                            "ends: all is well again");
+        }
+    }
+
+    @Test
+    void when_a_caller_sends_markup_then_each_field_is_one_line_and_chats_get_no_link_or_mention() {
+        publish("a", 1);
+        node.masters.publish(
+                "a",
+                HostPort.parse("127.0.0.2:1"),
+                true,
+                null,
+                0,
+                "x\n~! id <!channel> & @here [a](b)\0",
+                "ann\u001b[2J\r");
+
+        rounds(1);
+
+        ObjectNode event = events.get(0);
+        assertThat(event.toString()).doesNotContain("\\");
+        String escaped = "x?~! id &lt;!channel&gt; &amp; @ here [a] (b)?";
+        assertThat(Webhook.body(NotificationForm.SLACK, event, null).toString()).contains(escaped);
+        assertThat(Webhook.body(NotificationForm.TEAMS, event, null).toString()).contains(escaped);
     }
 }

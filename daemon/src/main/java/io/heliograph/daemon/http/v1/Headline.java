@@ -77,6 +77,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         STARTING("is starting", "are starting"),
         DOWN("is down", "are down"),
         CONDITION("needs attention", "need attention"),
+        NOTIFICATIONS_FAILING("do not arrive", "do not arrive"),
 
         BEHIND("lags behind", "lag behind"),
         FAULTY("reports an error", "report errors"),

@@ -54,15 +54,16 @@ public final class PgBouncer implements AutoCloseable {
         return new PgBouncer(process, port, user, password);
     }
 
+    public String jdbcUrl(String database) {
+        return "jdbc:postgresql://127.0.0.1:" + port + "/" + database;
+    }
+
     /** Waits until the server behind it accepts the login. */
     public Connection connect(String database) {
         return Awaitility.await("PgBouncer: " + process.lastLines())
                 .atMost(Patience.seconds(20))
                 .ignoreExceptionsInstanceOf(SQLException.class)
-                .until(
-                        () -> DriverManager.getConnection(
-                                "jdbc:postgresql://127.0.0.1:" + port + "/" + database, login),
-                        connection -> true);
+                .until(() -> DriverManager.getConnection(jdbcUrl(database), login), connection -> true);
     }
 
     @Override

@@ -162,4 +162,21 @@ abstract class ServerStoreContract extends StoreAdapterContract {
                 .isIn(CONFIRMED));
         Awaitility.await().atMost(RECOVERY).ignoreExceptions().untilAsserted(() -> assertHolds(set));
     }
+
+    @Test
+    void when_the_jvm_has_a_proxy_then_the_store_does_not_use_it() {
+        Map<String, String> deadProxies = Map.of(
+                "http.proxyHost", "127.0.0.1",
+                "http.proxyPort", "1",
+                "http.nonProxyHosts", "",
+                "socksProxyHost", "127.0.0.1",
+                "socksProxyPort", "1",
+                "socksNonProxyHosts", "");
+        deadProxies.forEach(System::setProperty);
+        try {
+            assertThat(another().deliver(List.of(cluster(tree() + "/a", 1)))).containsExactly(DELIVERED);
+        } finally {
+            deadProxies.keySet().forEach(System::clearProperty);
+        }
+    }
 }

@@ -18,7 +18,10 @@ import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import io.heliograph.testing.Patience;
 import java.net.URI;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +34,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests with the documented user and table while an administrator changes the server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -60,6 +65,9 @@ abstract class SqlServerContract {
     /** Query that counts the connections of {@link DocumentedSql#USER}. */
     abstract String countSessions();
 
+    /** Options that people put into URLs of this database. */
+    abstract List<String> urlOptions();
+
     /** After this time, the server has ended a transaction whose client disappeared. */
     Duration abandoned() {
         return ABANDONED;
@@ -81,6 +89,10 @@ abstract class SqlServerContract {
 
     private StoreAdapter open(Owner owner) {
         return open(owner, admin().url(), TIMEOUT);
+    }
+
+    StoreAdapter open(String url) {
+        return open(OWNER, url, TIMEOUT);
     }
 
     private static StoreAdapter open(Owner owner, String url, Duration timeout) {
@@ -111,6 +123,26 @@ abstract class SqlServerContract {
             foreign.adopt();
             assertThat(foreign.owner()).contains("payments");
             assertThat(deliver(foreign, cluster("b", 1))).isEqualTo(DELIVERED);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("urlOptions")
+    void when_the_url_has_options_then_writes_and_fences_work(String options) throws Exception {
+        try (StoreAdapter store = open(UrlOptions.with(admin().url(), options))) {
+            UrlOptions.assertWritesAndFences(store);
+        }
+    }
+
+    @Test
+    void when_the_table_is_locked_at_the_first_write_then_nothing_is_rejected() throws Exception {
+        try (StoreAdapter store = open(OWNER, admin().url(), Duration.ofMillis(500));
+                Connection other = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+                Statement statement = other.createStatement()) {
+            other.setAutoCommit(false);
+            statement.execute(heading().startsWith("MariaDB") ? "lock table kv_store write" : "lock table kv_store");
+
+            assertThat(deliver(store, cluster("a", 1))).isInstanceOf(StoreResult.Unavailable.class);
         }
     }
 

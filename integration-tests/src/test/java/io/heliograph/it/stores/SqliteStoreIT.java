@@ -19,6 +19,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("standalone")
 @Tag("quick")
@@ -51,6 +53,23 @@ class SqliteStoreIT extends StoreAdapterContract {
     @Override
     boolean readsAtomically() {
         return true;
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "journal_mode=OFF&synchronous=OFF&busy_timeout=0&foreign_keys=on",
+                "transaction_mode=EXCLUSIVE&locking_mode=EXCLUSIVE",
+                "cache=shared&read_uncommitted=true&count_changes=true"
+            })
+    void when_the_url_has_options_then_writes_and_fences_work(String options) throws Exception {
+        String file = "jdbc:sqlite:file:" + directory.path().resolve(options.replaceAll("\\W", ""));
+        try (StoreAdapter store = open(UrlOptions.with(file, options), OWNER, SHORT_TIMEOUT)) {
+            UrlOptions.assertWritesAndFences(store);
+
+            assertThat(new SqlTable(file, "", "").number("select journal_mode = 'wal' from pragma_journal_mode"))
+                    .isOne();
+        }
     }
 
     @Test

@@ -11,7 +11,9 @@ import com.orbitz.consul.util.Jackson;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoreTls;
+import io.heliograph.net.DirectSocketFactory;
 import java.io.IOException;
+import java.net.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,7 +90,8 @@ final class ConsulHttp implements AutoCloseable {
     ConsulHttp(ConsulSettings settings, long maxBytes) {
         timeout = settings.timeout();
         base = Objects.requireNonNull(HttpUrl.parse(settings.url().replaceAll("/+$", "") + "/v1/"));
-        OkHttpClient.Builder builder = new OkHttpClient.Builder();
+        OkHttpClient.Builder builder =
+                new OkHttpClient.Builder().proxy(Proxy.NO_PROXY).socketFactory(new DirectSocketFactory());
         // each watched path has a query in progress
         Dispatcher dispatcher = new Dispatcher();
         dispatcher.setMaxRequestsPerHost(dispatcher.getMaxRequests());

@@ -2,9 +2,15 @@ package io.heliograph.kv.jdbc;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.util.DriverDataSource;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Properties;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,19 +81,38 @@ final class ConnectionPools implements AutoCloseable {
         long millis = Math.max(MIN_MILLIS, settings.timeout().toMillis());
         HikariConfig config = new HikariConfig();
         config.setPoolName("store-" + settings.name() + "-" + purpose);
-        config.setJdbcUrl(Dialect.driverUrl(settings.url()));
-        config.setUsername(settings.user());
-        config.setPassword(settings.password());
+        Properties properties = new Properties();
+        properties.putAll(settings.dialect().driverProperties(settings.timeout()));
+        String url = settings.dialect().driverUrl(settings.url());
+        config.setDataSource(withoutIsolation(
+                DataSource.class, new DriverDataSource(url, null, properties, settings.user(), settings.password())));
         config.setMinimumIdle(0);
         config.setMaximumPoolSize(size);
         config.setInitializationFailTimeout(-1);
         config.setConnectionTimeout(millis);
         config.setValidationTimeout(Math.max(MIN_MILLIS, millis / 2));
         config.setIdleTimeout(IDLE_MILLIS);
-        config.setTransactionIsolation(settings.dialect().isolation());
-        settings.dialect().driverProperties(settings.timeout()).forEach(config::addDataSourceProperty);
-        settings.dialect().sessionStatement(settings.timeout()).ifPresent(config::setConnectionInitSql);
         return config;
+    }
+
+    /**
+     * Hides the isolation level from Hikari, which would otherwise set it for the session: the configured level, or the invalid level -1
+     * forever if its first connection breaks while it reads the default. {@link Transaction} sets the level.
+     */
+    private static <T> T withoutIsolation(Class<T> type, Object target) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            try {
+                return switch (method.getName()) {
+                    case "getTransactionIsolation" -> Connection.TRANSACTION_NONE;
+                    case "getConnection" -> withoutIsolation(Connection.class, method.invoke(target, arguments));
+                    default -> method.invoke(target, arguments);
+                };
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+            }
+        };
+        return type.cast(
+                Proxy.newProxyInstance(ConnectionPools.class.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     @Override

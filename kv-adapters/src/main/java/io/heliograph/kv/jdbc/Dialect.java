@@ -1,18 +1,23 @@
 package io.heliograph.kv.jdbc;
 
+import io.heliograph.net.DirectSocketFactory;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
-/** Differences between the databases: DDL, session settings, and the names of the drivers' timeouts. */
+/** Differences between the databases: DDL, settings of transactions, and options of the drivers. */
 enum Dialect {
-    SQLITE("jdbc:sqlite:", "TRANSACTION_SERIALIZABLE") {
-        /**
-         * Does not set {@code transaction_mode} to IMMEDIATE: if the database is locked, the driver fails to begin the
-         * transaction, but then treats the connection as if it had begun. {@link WriteSetWriter} starts with an update
-         * instead, which waits for the lock.
-         */
+    /**
+     * {@code transaction_mode} must not be IMMEDIATE: if the database is locked, the driver fails to begin the transaction, but then
+     * treats the connection as if it had begun. {@link WriteSetWriter} starts with an update instead, which waits for the lock.
+     * Exclusive locking and a shared cache would make the store's own connections block each other.
+     */
+    SQLITE(
+            "jdbc:sqlite:",
+            "journal_mode|synchronous|busy_timeout|transaction_mode|locking_mode|cache|shared_cache|read_uncommitted|count_changes") {
         @Override
         Map<String, String> driverProperties(Duration timeout) {
             return Map.of(
@@ -34,24 +39,52 @@ enum Dialect {
         }
     },
 
-    MARIADB("jdbc:mariadb:", "TRANSACTION_REPEATABLE_READ") {
+    /**
+     * The fence depends on the number of rows that each statement matched. Bulk and rewritten batches do not report it,
+     * {@code useAffectedRows} reports another number, and {@code transactionReplay} repeats statements without comparing it.
+     */
+    MARIADB(
+            "jdbc:mariadb:",
+            "connectTimeout|socketTimeout|useBulkStmts|useBulkStmtsForInserts|rewriteBatchedStatements"
+                    + "|useAffectedRows|transactionReplay|useServerPrepStmts|autocommit|pool") {
         @Override
         Map<String, String> driverProperties(Duration timeout) {
             String millis = Long.toString(timeout.toMillis());
-            return Map.of("connectTimeout", millis, "socketTimeout", millis, "useBulkStmts", "false");
+            return Map.of(
+                    "connectTimeout",
+                    millis,
+                    "socketTimeout",
+                    millis,
+                    "useBulkStmts",
+                    "false",
+                    "useBulkStmtsForInserts",
+                    "false",
+                    "socketFactory",
+                    DirectSocketFactory.class.getName());
         }
 
         /**
-         * Without strict mode, the server silently truncates values. The last setting is in a MariaDB-only executable
-         * comment; MySQL ends an abandoned transaction only when it closes the connection.
+         * The SQL mode replaces the server's, which may truncate values or turn empty ones into null. The last setting is in a
+         * MariaDB-only executable comment; MySQL ends an abandoned transaction only when it closes the connection.
          */
         @Override
-        Optional<String> sessionStatement(Duration timeout) {
-            return Optional.of("set session sql_mode = concat(@@sql_mode, ',STRICT_ALL_TABLES'),"
-                    + " innodb_lock_wait_timeout = " + wholeSeconds(timeout)
-                    + ", wait_timeout = "
-                    + IDLE_TRANSACTION_TIMEOUT.multipliedBy(12).toSeconds()
-                    + " /*M!100300 , idle_transaction_timeout = " + IDLE_TRANSACTION_TIMEOUT.toSeconds() + " */");
+        List<String> beforeTransaction(JdbcSettings settings) {
+            return List.of(
+                    "set transaction isolation level repeatable read",
+                    "set session sql_mode = 'STRICT_ALL_TABLES', sql_select_limit = " + Long.MAX_VALUE
+                            + ", innodb_lock_wait_timeout = " + wholeSeconds(settings.timeout())
+                            + ", wait_timeout = "
+                            + IDLE_TRANSACTION_TIMEOUT.multipliedBy(12).toSeconds()
+                            + " /*M!100300 , idle_transaction_timeout = " + IDLE_TRANSACTION_TIMEOUT.toSeconds()
+                            + " */");
+        }
+
+        /** These servers have no {@code set local}. */
+        @Override
+        List<String> afterTransaction() {
+            return List.of(
+                    "set session sql_mode = default, sql_select_limit = default, innodb_lock_wait_timeout = default,"
+                            + " wait_timeout = default /*M!100300 , idle_transaction_timeout = default */");
         }
 
         @Override
@@ -88,7 +121,14 @@ enum Dialect {
         }
     },
 
-    POSTGRESQL("jdbc:postgresql:", "TRANSACTION_READ_COMMITTED") {
+    /**
+     * Named prepared statements, {@code currentSchema} and {@code readOnly} are session state. The simple query mode loads a whole result
+     * into memory, and {@code autosave} begins with a savepoint, after which the isolation level cannot be set.
+     */
+    POSTGRESQL(
+            "jdbc:postgresql:",
+            "connectTimeout|loginTimeout|socketTimeout|cancelSignalTimeout|prepareThreshold"
+                    + "|currentSchema|readOnly|preferQueryMode|autosave|reWriteBatchedInserts") {
         @Override
         Map<String, String> driverProperties(Duration timeout) {
             String seconds = Long.toString(wholeSeconds(timeout));
@@ -97,13 +137,21 @@ enum Dialect {
                     "loginTimeout", seconds,
                     "socketTimeout", seconds,
                     "cancelSignalTimeout", seconds,
-                    "tcpKeepAlive", "true");
+                    "tcpKeepAlive", "true",
+                    "prepareThreshold", "0",
+                    "socketFactory", DirectSocketFactory.class.getName());
         }
 
+        /** With {@code synchronous_commit = off}, a crash of the server would take the store back to an older master. */
         @Override
-        Optional<String> sessionStatement(Duration timeout) {
-            return Optional.of("set statement_timeout = " + timeout.toMillis()
-                    + "; set idle_in_transaction_session_timeout = " + IDLE_TRANSACTION_TIMEOUT.toMillis());
+        List<String> beforeTransaction(JdbcSettings settings) {
+            return List.of("set transaction isolation level read committed"
+                    + "; set local statement_timeout = " + settings.timeout().toMillis()
+                    + "; set local idle_in_transaction_session_timeout = " + IDLE_TRANSACTION_TIMEOUT.toMillis()
+                    + "; select set_config('synchronous_commit', 'local', true) where current_setting('synchronous_commit') = 'off'"
+                    + settings.option("currentSchema")
+                            .map(path -> "; select set_config('search_path', '" + path.replace("'", "''") + "', true)")
+                            .orElse(""));
         }
 
         @Override
@@ -132,39 +180,44 @@ enum Dialect {
     private static final String VALUE = "store_value mediumtext character set utf8mb4 collate utf8mb4_bin not null";
 
     private final String scheme;
-    private final String isolation;
+    private final Pattern ignoredOption;
 
-    Dialect(String scheme, String isolation) {
+    /**
+     * @param ignoredOptions names of the options that are removed from a URL, separated by {@code |}; the store needs the driver's default,
+     *     or the value in {@link #driverProperties}
+     */
+    Dialect(String scheme, String ignoredOptions) {
         this.scheme = scheme;
-        this.isolation = isolation;
+        this.ignoredOption = Pattern.compile("(?i)(?<=[?&])\\s*(" + ignoredOptions + ")\\s*(=[^&]*)?(&|$)");
     }
 
     static Optional<Dialect> of(String url) {
         return Arrays.stream(values())
-                .filter(dialect -> driverUrl(url).startsWith(dialect.scheme))
+                .filter(dialect -> withDriverScheme(url).startsWith(dialect.scheme))
                 .findFirst();
     }
 
     /** MariaDB's driver supports MySQL servers, but accepts only its own URL scheme. */
-    static String driverUrl(String url) {
+    private static String withDriverScheme(String url) {
         return url.startsWith("jdbc:mysql:") ? "jdbc:mariadb:" + url.substring("jdbc:mysql:".length()) : url;
     }
 
-    /**
-     * Name of the isolation level in {@link java.sql.Connection}: the default of the database software. It is set
-     * explicitly because Hikari otherwise reads the level from its first connection. If that connection breaks at this
-     * moment, Hikari requests the invalid level -1 for all later ones.
-     */
-    String isolation() {
-        return isolation;
+    /** The URL for the driver, without the ignored options. */
+    String driverUrl(String url) {
+        return ignoredOption.matcher(withDriverScheme(url)).replaceAll("").replaceFirst("[?&]$", "");
     }
 
     /** Driver settings, including timeouts for connecting, for responses and for locks. */
     abstract Map<String, String> driverProperties(Duration timeout);
 
-    /** Statement that is executed once on every new connection. */
-    Optional<String> sessionStatement(Duration timeout) {
-        return Optional.empty();
+    /** The first statements of every transaction. */
+    List<String> beforeTransaction(JdbcSettings settings) {
+        return List.of();
+    }
+
+    /** Statements that undo those of {@link #beforeTransaction} that outlast the transaction. */
+    List<String> afterTransaction() {
+        return List.of();
     }
 
     abstract String createTable(String table);

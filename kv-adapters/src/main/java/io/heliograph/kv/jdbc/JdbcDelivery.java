@@ -21,6 +21,7 @@ final class JdbcDelivery {
     private static final int MAX_ATTEMPTS = 5;
 
     private final Connection connection;
+    private final JdbcSettings settings;
     private final KvTable table;
     private final Owner owner;
     private final WriteCondition condition;
@@ -36,12 +37,14 @@ final class JdbcDelivery {
      */
     JdbcDelivery(
             Connection connection,
+            JdbcSettings settings,
             KvTable table,
             Owner owner,
             WriteCondition condition,
             Function<SQLException, String> describe,
             Deadline deadline) {
         this.connection = connection;
+        this.settings = settings;
         this.table = table;
         this.owner = owner;
         this.condition = condition;
@@ -90,43 +93,30 @@ final class JdbcDelivery {
      * @throws SQLException when the transaction was rolled back
      */
     private Map<String, StoreResult> transact(List<WriteSet> sets) throws SQLException {
-        Map<String, StoreResult> written;
-        try {
-            connection.setAutoCommit(false);
-            written = new WriteSetWriter(connection, table, owner, condition).write(sets);
-        } catch (SQLException e) {
-            rollback();
-            throw e;
-        }
-        if (written.values().stream().noneMatch(JdbcDelivery::isDelivered)) {
-            rollback();
+        try (Transaction transaction = Transaction.begin(connection, settings)) {
+            Map<String, StoreResult> written = new WriteSetWriter(connection, table, owner, condition).write(sets);
+            if (written.values().stream().anyMatch(JdbcDelivery::isDelivered)) {
+                commit(transaction, written);
+            }
             return written;
         }
+    }
+
+    private void commit(Transaction transaction, Map<String, StoreResult> written) throws SQLException {
         try {
-            connection.commit();
+            transaction.commit();
         } catch (SQLException e) {
-            if (rollback() && SqlFailure.kindOf(e) == SqlFailure.Kind.CONFLICT) {
+            if (transaction.rollback() && SqlFailure.kindOf(e) == SqlFailure.Kind.CONFLICT) {
                 throw e;
             }
             outage = "committing: " + describe.apply(e);
             StoreResult unknown = new StoreResult.Indeterminate(outage);
             written.replaceAll((head, result) -> isDelivered(result) ? unknown : result);
         }
-        return written;
     }
 
     private static boolean isDelivered(StoreResult result) {
         return result.type() == StoreResult.Type.DELIVERED;
-    }
-
-    /** Returns false if the connection is dead; the database then rolls back by itself. */
-    private boolean rollback() {
-        try {
-            connection.rollback();
-            return true;
-        } catch (SQLException e) {
-            return false;
-        }
     }
 
     private StoreResult resultOf(SQLException failure) {

@@ -2,7 +2,11 @@ package io.heliograph.kv.jdbc;
 
 import io.heliograph.kv.Owner;
 import java.io.File;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +38,9 @@ public record JdbcSettings(
 
     private static final Pattern PASSWORD_IN_URL = Pattern.compile("(?i)(password|pwd)=[^&;\\s]*");
 
+    private static final Pattern IN_MEMORY =
+            Pattern.compile("jdbc:sqlite:((file:)?(:memory:)?(\\?.*)?|.*[?&]mode=memory.*)");
+
     private static final Pattern TABLE =
             Pattern.compile("([A-Za-z_][A-Za-z0-9_]{0,62}\\.)?[A-Za-z_][A-Za-z0-9_]{0,62}");
 
@@ -49,6 +56,27 @@ public record JdbcSettings(
             throw new IllegalArgumentException("store '" + name
                     + "': the url must begin with jdbc:sqlite:, jdbc:mariadb:, jdbc:mysql: or jdbc:postgresql:");
         }
+        if (url.matches(".*[?&]currentSchema=[^&]*%(?!\\p{XDigit}{2}).*")) {
+            throw new IllegalArgumentException(
+                    "store '" + name + "': currentSchema in the url has a bare %; write it as %25");
+        }
+        if (IN_MEMORY.matcher(url).matches()) {
+            throw new IllegalArgumentException("store '" + name
+                    + "': the url names an SQLite database in memory, which no application can read; name a file");
+        }
+        if (url.matches("(?i).*[?&]requireSSL=true.*") && !url.matches("(?i).*[?&](sslMode=|useSSL=true).*")) {
+            throw new IllegalArgumentException(
+                    "store '" + name
+                            + "': MariaDB's driver ignores requireSSL in the url, and would connect without TLS; use sslMode=verify-full");
+        }
+    }
+
+    /** The decoded value of an option in the URL. */
+    Optional<String> option(String key) {
+        Matcher option = Pattern.compile("[?&]" + key + "=([^&]+)").matcher(url);
+        return option.find()
+                ? Optional.of(URLDecoder.decode(option.group(1), StandardCharsets.UTF_8))
+                : Optional.empty();
     }
 
     /** Whether the disk of an SQLite file has no space left. */
@@ -67,7 +95,7 @@ public record JdbcSettings(
 
     /** Removes URL and password from a message of a driver or pool, which often quote them. */
     String redact(String message) {
-        String line = message.replace(Dialect.driverUrl(url), "(url)").replace(url, "(url)");
+        String line = message.replace(dialect().driverUrl(url), "(url)").replace(url, "(url)");
         line = PASSWORD_IN_URL.matcher(line).replaceAll("$1=***");
         return password == null || password.isEmpty() ? line : line.replace(password, "***");
     }

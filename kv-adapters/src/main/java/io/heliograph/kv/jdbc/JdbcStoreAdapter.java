@@ -51,7 +51,7 @@ public final class JdbcStoreAdapter implements StoreAdapter {
         this.settings = settings;
         this.owner = settings.owner();
         this.pools = new ConnectionPools(settings);
-        this.schema = new Schema(settings.dialect(), settings.table());
+        this.schema = new Schema(settings);
         this.table = new KvTable(settings.table());
     }
 
@@ -90,7 +90,7 @@ public final class JdbcStoreAdapter implements StoreAdapter {
             schema.ensure(borrowed.connection());
             Deadline deadline = Deadline.in(settings.timeout().multipliedBy(BATCH_TIMEOUTS));
             Map<String, StoreResult> results = new JdbcDelivery(
-                            borrowed.connection(), table, owner, condition, this::describeAndForget, deadline)
+                            borrowed.connection(), settings, table, owner, condition, this::describeAndForget, deadline)
                     .run(batch);
             return batch.stream()
                     .map(set -> Objects.requireNonNull(results.get(set.head()), set.head()))
@@ -109,15 +109,11 @@ public final class JdbcStoreAdapter implements StoreAdapter {
 
     @Override
     public List<StoredEntry> read(String prefix) throws StoreException {
-        return query("reading " + settings.table(), connection -> {
-            // outside of a transaction, PostgreSQL's driver loads all rows into memory
-            connection.setAutoCommit(false);
-            List<StoredEntry> found = table.read(connection, prefix, MAX_READ_BYTES)
-                    .orElseThrow(() -> new ReadLimitExceededException(
-                            settings.name(), "the keys below '" + prefix + "'", MAX_READ_BYTES));
-            connection.rollback();
-            return found.stream().sorted(Comparator.comparing(StoredEntry::key)).toList();
-        });
+        List<StoredEntry> found = query(
+                        "reading " + settings.table(), connection -> table.read(connection, prefix, MAX_READ_BYTES))
+                .orElseThrow(() -> new ReadLimitExceededException(
+                        settings.name(), "the keys below '" + prefix + "'", MAX_READ_BYTES));
+        return found.stream().sorted(Comparator.comparing(StoredEntry::key)).toList();
     }
 
     @Override
@@ -135,17 +131,13 @@ public final class JdbcStoreAdapter implements StoreAdapter {
         return query("reading the owner in " + settings.table(), table::owner);
     }
 
-    private interface Query<T> {
-        T run(Connection connection) throws SQLException, StoreException;
-    }
-
     /**
      * @param what describes the query, for the exception
      */
-    private <T> T query(String what, Query<T> query) throws StoreException {
+    private <T> T query(String what, Transaction.Work<T> query) throws StoreException {
         try (BorrowedConnection borrowed = new BorrowedConnection(pools.reader())) {
             schema.ensure(borrowed.connection());
-            return query.run(borrowed.connection());
+            return Transaction.run(borrowed.connection(), settings, query);
         } catch (SQLException e) {
             throw failure(what, e);
         }
@@ -154,12 +146,12 @@ public final class JdbcStoreAdapter implements StoreAdapter {
     @Override
     public void adopt() throws StoreException {
         try (BorrowedConnection borrowed = new BorrowedConnection(pools.writer())) {
-            Connection connection = borrowed.connection();
-            schema.ensure(connection);
-            connection.setAutoCommit(false);
+            schema.ensure(borrowed.connection());
             List<KvTable.Row> row = List.of(new KvTable.Row(Owner.KEY, owner.text(), Revision.NONE));
-            table.insert(connection, table.update(connection, row));
-            connection.commit();
+            try (Transaction transaction = Transaction.begin(borrowed.connection(), settings)) {
+                table.insert(borrowed.connection(), table.update(borrowed.connection(), row));
+                transaction.commit();
+            }
         } catch (SQLException e) {
             throw failure("writing the owner in " + settings.table(), e);
         }

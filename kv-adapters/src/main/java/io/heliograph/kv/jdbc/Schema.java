@@ -16,19 +16,21 @@ final class Schema {
     /** SQL state that {@link SqlFailure} classifies as rejected. */
     private static final String UNUSABLE_TABLE = "44000";
 
+    private final JdbcSettings settings;
     private final Dialect dialect;
     private final String table;
     private volatile boolean checked;
 
-    Schema(Dialect dialect, String table) {
-        this.dialect = dialect;
-        this.table = table;
+    Schema(JdbcSettings settings) {
+        this.settings = settings;
+        this.dialect = settings.dialect();
+        this.table = settings.table();
     }
 
     /**
      * Checks the table once, until {@link #forget}.
      *
-     * @param connection in auto-commit mode, before and after
+     * @param connection without an open transaction
      */
     void ensure(Connection connection) throws SQLException {
         if (checked) {
@@ -44,7 +46,7 @@ final class Schema {
                 }
             }
         }
-        Optional<String> defect = defect(connection);
+        Optional<String> defect = Transaction.run(connection, settings, this::defect);
         if (defect.isPresent()) {
             throw new SQLException("table " + table + " cannot be used: " + defect.get(), UNUSABLE_TABLE);
         }
@@ -76,26 +78,24 @@ final class Schema {
                 : new SQLException(line + "; cannot create or alter it", ddlFailure);
     }
 
-    /** Returns the error if the table or a column is missing, otherwise null. */
+    /** Returns the error if the table or a column is missing or not accessible, otherwise null. Throws transient errors. */
     private @Nullable SQLException check(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement
-                    .executeQuery(
-                            "select store_key, store_value, last_updated, revision from " + table + " where 1 = 0")
-                    .close();
-            return null;
-        } catch (SQLException e) {
-            if (SqlFailure.isConnectionLoss(e)) {
-                throw e;
-            }
-            return e;
+        SQLException failure = execute(
+                connection, "select store_key, store_value, last_updated, revision from " + table + " where 1 = 0");
+        if (failure != null
+                && !SqlFailure.isMissing(failure)
+                && SqlFailure.kindOf(failure) != SqlFailure.Kind.REJECTED) {
+            throw failure;
         }
+        return failure;
     }
 
     /** Returns the failure instead of throwing it, because another node may have executed the same statement. */
-    private static @Nullable SQLException execute(Connection connection, String ddl) {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(ddl);
+    private @Nullable SQLException execute(Connection connection, String sql) {
+        try (Transaction transaction = Transaction.begin(connection, settings);
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            transaction.commit();
             return null;
         } catch (SQLException e) {
             return e;

@@ -32,6 +32,15 @@ final class SqlFailure {
      */
     private static final Set<String> REJECTING = Set.of("22", "23", "28", "42", "44", "45", "P0");
 
+    /** PostgreSQL: another client of a pooled session, or another node, has created the same statement, cursor, table or column. */
+    private static final Set<String> TRANSIENT_STATES = Set.of("42P05", "42P03", "42P07", "42701");
+
+    /**
+     * MySQL and MariaDB report exhausted limits like syntax errors: ER_TOO_MANY_USER_CONNECTIONS, ER_USER_LIMIT_REACHED and
+     * ER_MAX_PREPARED_STMT_COUNT_REACHED.
+     */
+    private static final Set<Integer> MARIADB_LIMITS = Set.of(1203, 1226, 1461);
+
     /** SQLSTATE class for a transaction rollback, for example after a deadlock. */
     private static final Set<String> CONFLICTING = Set.of("40");
 
@@ -39,16 +48,24 @@ final class SqlFailure {
     private static final String MARIADB_DEFAULT_STATE = "42000";
     private static final int MARIADB_DUPLICATE_KEY = 1062;
 
+    /** ER_CHECKREAD: a write conflict under {@code innodb_snapshot_isolation}, the default since MariaDB 11.6. */
+    private static final int MARIADB_RECORD_CHANGED = 1020;
+
     /** SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH. */
     private static final Set<Integer> SQLITE_REJECTING = Set.of(18, 19, 20);
 
     private SqlFailure() {}
 
     static Kind kindOf(SQLException failure) {
+        if (TRANSIENT_STATES.contains(stateOf(failure)) || hasCode(failure, MARIADB_LIMITS)) {
+            return Kind.UNAVAILABLE;
+        }
         if (isConnectionLoss(failure)) {
             return isState(failure, Set.of("28", "42")) ? Kind.REJECTED : Kind.UNAVAILABLE;
         }
-        if (isDuplicateKey(failure) || isState(failure, CONFLICTING)) {
+        if (isDuplicateKey(failure)
+                || isState(failure, CONFLICTING)
+                || hasCode(failure, Set.of(MARIADB_RECORD_CHANGED))) {
             return Kind.CONFLICT;
         }
         String state = stateOf(failure);
@@ -56,6 +73,21 @@ final class SqlFailure {
                 ? SQLITE_REJECTING.contains(failure.getErrorCode())
                 : isState(failure, REJECTING) && !MISSING.contains(state);
         return isRejected ? Kind.REJECTED : Kind.UNAVAILABLE;
+    }
+
+    /** Whether the table or one of its columns does not exist. */
+    static boolean isMissing(SQLException failure) {
+        return MISSING.contains(stateOf(failure))
+                || String.valueOf(failure.getMessage()).matches("(?s).*no such (table|column).*");
+    }
+
+    private static boolean hasCode(SQLException failure, Set<Integer> codes) {
+        for (Throwable cause : failure) {
+            if (cause instanceof SQLException e && codes.contains(e.getErrorCode())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** A concurrent transaction inserted the same key. */

@@ -25,7 +25,28 @@ class JdbcSettingsTest {
 
     @Test
     void when_the_url_is_for_mysql_then_mariadbs_driver_accepts_it() {
-        assertThat(Dialect.driverUrl("jdbc:mysql://h:3306/d?a=b")).isEqualTo("jdbc:mariadb://h:3306/d?a=b");
+        assertThat(Dialect.MARIADB.driverUrl("jdbc:mysql://h:3306/d?a=b")).isEqualTo("jdbc:mariadb://h:3306/d?a=b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "jdbc:mariadb://h/d?USEAFFECTEDROWS=true&pool&a=b&socketTimeout=0, jdbc:mariadb://h/d?a=b",
+        "jdbc:mariadb://h/pool?poolName=pool&x=autocommit=1, jdbc:mariadb://h/pool?poolName=pool&x=autocommit=1",
+        "jdbc:postgresql://h/d?preferQueryMode=simple, jdbc:postgresql://h/d"
+    })
+    void when_the_url_has_ignored_options_then_the_driver_gets_only_the_others(String url, String expected) {
+        assertThat(settings(url, "kv_store").dialect().driverUrl(url)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "jdbc:sqlite::memory:, in memory",
+        "jdbc:sqlite:file:a?mode=memory, in memory",
+        "jdbc:mysql://h/d?requireSSL=true, use sslMode",
+        "jdbc:postgresql://h/d?currentSchema=a%, write it as %25"
+    })
+    void when_the_url_cannot_work_then_it_is_rejected(String url, String message) {
+        assertThatThrownBy(() -> settings(url, "kv_store")).hasMessageContaining(message);
     }
 
     @Test

@@ -27,6 +27,7 @@ class SqlFailureTest {
         "57P01, UNAVAILABLE", // server shuts down
         "57014, UNAVAILABLE", // statement timed out
         "25006, UNAVAILABLE", // read only
+        "42P05, UNAVAILABLE", // another client of a pooled session has prepared a statement of this name
         "HY000, UNAVAILABLE",
     })
     void when_there_is_an_sql_state_then_its_class_decides(String state, SqlFailure.Kind kind) {

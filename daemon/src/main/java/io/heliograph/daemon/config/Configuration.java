@@ -431,13 +431,21 @@ public record Configuration(
         CREATOR
     }
 
+    /** How the login is sent to ZooKeeper. */
+    enum AuthScheme {
+        DIGEST,
+        SASL
+    }
+
     /**
      * @param login File with the login, one line `user:password`.
+     * @param authScheme How the login is sent: with ZooKeeper's `digest` scheme, or with `sasl` (DIGEST-MD5).
      * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only reads. Default: `creator` with an
      *     `auth-file`, otherwise `open`.
      */
     record ZooKeeperAccess(
             @Key(value = "auth-file", type = Key.FILE) @Nullable String login,
+            @Key(fallback = "digest") AuthScheme authScheme,
             @Key @Nullable ClientTlsFiles tls,
             @Key @Nullable Acl acl) {}
 

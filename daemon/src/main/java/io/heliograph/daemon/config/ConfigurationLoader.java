@@ -4,6 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.daemon.config.Configuration.Acl;
 import io.heliograph.daemon.config.Configuration.AdminLogin;
 import io.heliograph.daemon.config.Configuration.Auth;
+import io.heliograph.daemon.config.Configuration.AuthScheme;
 import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
@@ -395,10 +396,14 @@ public final class ConfigurationLoader {
         if (isCreatorOnly && !at.has("auth-file")) {
             at.problem("acl", "'creator' needs an auth-file");
         }
+        boolean isSasl = access.authScheme() == AuthScheme.SASL;
+        if (isSasl && !at.has("auth-file")) {
+            at.problem("auth-scheme", "'sasl' needs an auth-file");
+        }
         ZooKeeperTlsSettings files =
                 tls == null ? null : new ZooKeeperTlsSettings(tls.ca(), tls.certificate(), tls.key());
         return check(at, "auth-file", () -> new ZooKeeperAccessSettings(login, false, files))
-                ? new ZooKeeperAccessSettings(login, isCreatorOnly && login != null, files)
+                ? new ZooKeeperAccessSettings(login, isSasl, isCreatorOnly && login != null, files)
                 : new ZooKeeperAccessSettings(null, false, files);
     }
 

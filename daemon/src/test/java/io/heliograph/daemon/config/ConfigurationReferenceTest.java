@@ -97,7 +97,7 @@ class ConfigurationReferenceTest {
                 expectProblem(key, "nosuch", "'nosuch'");
             }
             for (String word : key.words()) {
-                if (!word.equals("creator") && !key.path().equals("stores[].type")) {
+                if (!Set.of("creator", "sasl").contains(word) && !key.path().equals("stores[].type")) {
                     load(good(key).put(key.path(), word));
                 }
             }

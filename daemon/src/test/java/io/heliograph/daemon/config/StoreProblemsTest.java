@@ -136,7 +136,7 @@ class StoreProblemsTest {
     void when_a_key_belongs_to_another_type_then_it_is_unknown() {
         expect(
                 "- { name: a, type: zookeeper, connect: z, password: x }\n",
-                "h.yaml:9: stores.a.password: is not a known key; known here: type, name, connect, auth-file, tls, acl, timeout, verify-interval, drift, blank-without-quorum, layout");
+                "h.yaml:9: stores.a.password: is not a known key; known here: type, name, connect, auth-file, auth-scheme, tls, acl, timeout, verify-interval, drift, blank-without-quorum, layout");
     }
 
     @Test

@@ -46,6 +46,13 @@ class ZooKeeperStoreAccessTest {
     }
 
     @Test
+    void when_the_scheme_is_sasl_then_it_needs_a_login() throws Exception {
+        assertThat(access("auth-file: login, auth-scheme: sasl }\n"))
+                .isEqualTo(new ZooKeeperAccessSettings("helio:s3cret", true, true, null));
+        expect("auth-scheme: sasl }\n", "h.yaml:9: stores.a.auth-scheme: 'sasl' needs an auth-file");
+    }
+
+    @Test
     void when_a_login_is_malformed_then_the_problem_does_not_contain_it() throws Exception {
         String problem = "h.yaml:9: stores.a.auth-file: a login is one line user:password, without spaces";
         for (String content :

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A ZooKeeper server: standalone, or part of an ensemble. */
 public final class ZooKeeperServer extends RealServer {
@@ -32,6 +33,33 @@ public final class ZooKeeperServer extends RealServer {
     /** Starts a standalone server and waits until it responds. */
     public static ZooKeeperServer start() {
         return start(FreePorts.next());
+    }
+
+    /**
+     * Starts a server that requires SASL. It reads its users at each start.
+     *
+     * @param users a JAAS file, see {@link #writeUser}
+     */
+    public static ZooKeeperServer startWithSasl(Path users) {
+        String classpath = ServerBinaries.zookeeperClasspath().orElseThrow(() -> ServerBinaries.missing("zookeeper"));
+        int port = FreePorts.next();
+        ServerHost host = process(
+                classpath, users, directory -> standalone(directory, port) + "sessionRequireClientSASLAuth=true\n");
+        ZooKeeperServer server = new ZooKeeperServer(host, port, 0);
+        server.startAndWait();
+        return server;
+    }
+
+    /** Writes a JAAS file with the SASL user {@code helio}. */
+    public static Path writeUser(Path file, String password) {
+        try {
+            return Files.writeString(
+                    file,
+                    "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_helio=\"%s\"; };"
+                            .formatted(password));
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write " + file, e);
+        }
     }
 
     /** Starts a server without data at the address of this one, which must be stopped. */
@@ -78,7 +106,7 @@ public final class ZooKeeperServer extends RealServer {
 
     /**
      * Starts a server that also accepts TLS connections with client certificates. It runs from the class path of the tests,
-     * because Debian's package lacks libraries for TLS.
+     * because Debian's package lacks libraries for TLS. It accepts the SASL login {@code helio:s3cret}.
      *
      * @param identity file with certificate and key; {@code ca.pem} must be in the same directory
      */
@@ -96,14 +124,20 @@ public final class ZooKeeperServer extends RealServer {
                 ssl.trustStore.type=PEM
                 """
                         .formatted(securePort, identity, identity.resolveSibling("ca.pem"));
-        ServerHost host =
-                process(System.getProperty("java.class.path"), directory -> standalone(directory, port) + tls);
+        ServerHost host = process(
+                System.getProperty("java.class.path"),
+                writeUser(identity.resolveSibling("jaas.conf"), "s3cret"),
+                directory -> standalone(directory, port) + tls);
         ZooKeeperServer server = new ZooKeeperServer(host, port, securePort);
         server.startAndWait();
         return server;
     }
 
     private static ServerHost process(String classpath, Configurer configurer) {
+        return process(classpath, null, configurer);
+    }
+
+    private static ServerHost process(String classpath, @Nullable Path saslUsers, Configurer configurer) {
         TestDirectory directory = TestDirectory.create("zookeeper");
         Path config = directory.path().resolve("zoo.cfg");
         try {
@@ -111,19 +145,26 @@ public final class ZooKeeperServer extends RealServer {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + config, e);
         }
-        return new ProcessHost(
-                directory,
-                List.of(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx1g",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dzookeeper.preAllocSize=1024",
-                        "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                        "-cp",
-                        classpath,
-                        ServerBinaries.zookeeperMain(),
-                        config.toString()));
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx1g",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Dzookeeper.preAllocSize=1024",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp",
+                classpath,
+                ServerBinaries.zookeeperMain(),
+                config.toString()));
+        if (saslUsers != null) {
+            command.addAll(
+                    1,
+                    List.of(
+                            "-Djava.security.auth.login.config=" + saslUsers,
+                            "-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+                            "-Dzookeeper.fips-mode=false"));
+        }
+        return new ProcessHost(directory, command);
     }
 
     private interface Configurer {

@@ -111,7 +111,25 @@ class ZooKeeperTlsIT {
         try (ZooKeeperServer misnamed =
                 ZooKeeperServer.startWithTls(joined(ours.issue("misnamed", "other.example.org")))) {
             expectNoConnection(misnamed.secureConnectString(), tls(client, client));
+            try (StoreAdapter store = openWithSasl(misnamed, Duration.ofSeconds(1))) {
+                assertThat(store.deliver(List.of(cluster("bad/a", 1))))
+                        .asString()
+                        .contains("not connected");
+            }
         }
+    }
+
+    @Test
+    void when_the_login_uses_sasl_then_it_works_over_tls() {
+        try (StoreAdapter store = openWithSasl(server, TIMEOUT)) {
+            assertThat(store.deliver(List.of(cluster("a", 1)))).containsExactly(new StoreResult.Delivered());
+        }
+    }
+
+    private StoreAdapter openWithSasl(ZooKeeperServer to, Duration timeout) {
+        ZooKeeperAccessSettings access = new ZooKeeperAccessSettings("helio:s3cret", true, true, tls(client, client));
+        return ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
+                "test", new Owner("orders"), to.secureConnectString() + "/sasl", access, timeout));
     }
 
     private static void expectNoConnection(String connect, @Nullable ZooKeeperTlsSettings tls) {

@@ -1,6 +1,5 @@
 package io.heliograph.kv.zookeeper;
 
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
@@ -9,12 +8,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Login, ACL and TLS settings for a ZooKeeper ensemble.
  *
- * @param login {@code user:password} for ZooKeeper's digest scheme, null for none
+ * @param login {@code user:password}, null for none
+ * @param isSasl whether to log in with SASL (DIGEST-MD5) instead of ZooKeeper's digest scheme
  * @param ours whether new znodes are writable only for {@code login} and readable for all others; if false, they are
  *     writable for everyone. Existing nodes keep their ACL
  * @param tls null for connections without TLS
  */
-public record ZooKeeperAccessSettings(@Nullable String login, boolean ours, @Nullable ZooKeeperTlsSettings tls) {
+public record ZooKeeperAccessSettings(
+        @Nullable String login, boolean isSasl, boolean ours, @Nullable ZooKeeperTlsSettings tls) {
 
     /** No login, nodes that are writable for everyone, no TLS. */
     public static final ZooKeeperAccessSettings OPEN = new ZooKeeperAccessSettings(null, false, null);
@@ -32,9 +33,9 @@ public record ZooKeeperAccessSettings(@Nullable String login, boolean ours, @Nul
         }
     }
 
-    /** The login as ZooKeeper's digest scheme needs it; empty if there is none. */
-    byte[] digest() {
-        return login == null ? new byte[0] : login.getBytes(StandardCharsets.UTF_8);
+    /** With the digest scheme. */
+    public ZooKeeperAccessSettings(@Nullable String login, boolean ours, @Nullable ZooKeeperTlsSettings tls) {
+        this(login, false, ours, tls);
     }
 
     /** The ACL for new nodes. */
@@ -50,6 +51,6 @@ public record ZooKeeperAccessSettings(@Nullable String login, boolean ours, @Nul
     /** Leaves out the login. */
     @Override
     public String toString() {
-        return "ZooKeeperAccessSettings[ours=" + ours + ", tls=" + tls + "]";
+        return "ZooKeeperAccessSettings[isSasl=" + isSasl + ", ours=" + ours + ", tls=" + tls + "]";
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.kv.zookeeper;
 
 import io.heliograph.kv.Deadline;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ZKConfig;
+import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +42,11 @@ final class ZooKeeperConnection implements AutoCloseable {
     private final ZooKeeperAccessSettings access;
     private final int timeoutMillis;
     private final @Nullable ClientTlsConfigurer tls;
+    private @Nullable ZKClientConfig config;
     private @Nullable CuratorFramework curator;
+    /** The first request on the current connection; null until it is sent. */
+    private volatile @Nullable AsyncResponse<Stat> firstRequest;
+
     private final Map<String, PersistentWatcher> watchers = new HashMap<>();
     private boolean closed;
 
@@ -51,7 +57,7 @@ final class ZooKeeperConnection implements AutoCloseable {
         this.timeoutMillis = Math.toIntExact(settings.timeout().toMillis());
     }
 
-    /** Waits until the client has a session, and returns the client. */
+    /** Waits until the client has a session and the server has accepted its login, and returns the client. */
     ZooKeeper connected(Deadline deadline) throws EnsembleUnavailableException {
         CuratorFramework started = started();
         try {
@@ -59,7 +65,9 @@ final class ZooKeeperConnection implements AutoCloseable {
             if (!started.blockUntilConnected(Math.max(1, millis), TimeUnit.MILLISECONDS)) {
                 throw new EnsembleUnavailableException("not connected to " + servers);
             }
-            return started.getZookeeperClient().getZooKeeper();
+            ZooKeeper client = started.getZookeeperClient().getZooKeeper();
+            checkLogin(started, client, deadline);
+            return client;
         } catch (EnsembleUnavailableException e) {
             throw e;
         } catch (InterruptedException e) {
@@ -67,6 +75,55 @@ final class ZooKeeperConnection implements AutoCloseable {
             throw new EnsembleUnavailableException("interrupted while connecting to " + servers);
         } catch (Exception e) {
             throw new EnsembleUnavailableException("not connected to " + servers + ": " + e.getMessage());
+        }
+    }
+
+    /**
+     * A server tells only the first request of a connection that it requires a login, and then closes the connection. After a rejected
+     * login, the client never connects again. In both cases, the next call starts a new client.
+     */
+    private void checkLogin(CuratorFramework started, ZooKeeper client, Deadline deadline)
+            throws EnsembleUnavailableException {
+        Code code = firstRequest(client).code(deadline);
+        if (client.getState() == ZooKeeper.States.AUTH_FAILED || code == Code.AUTHFAILED) {
+            discard(started);
+            throw new EnsembleUnavailableException(
+                    servers + " rejected the login; check user and password in auth-file,"
+                            + " and that the servers support the auth-scheme");
+        }
+        if (code == Code.SESSIONCLOSEDREQUIRESASLAUTH) {
+            discard(started);
+            throw new EnsembleUnavailableException(
+                    servers + " requires a login; set auth-file and, for SASL, 'auth-scheme: sasl'");
+        }
+        if (code != Code.OK && code != Code.NOAUTH) {
+            synchronized (this) {
+                firstRequest = null;
+                if (code == Code.CONNECTIONLOSS && !watchers.isEmpty()) {
+                    // a client restores its watches first, and drops the server's response to that
+                    discard(started);
+                }
+            }
+            throw new EnsembleUnavailableException("ZooKeeper error " + code);
+        }
+    }
+
+    private synchronized AsyncResponse<Stat> firstRequest(ZooKeeper client) {
+        AsyncResponse<Stat> request = firstRequest;
+        if (request == null) {
+            request = AsyncResponse.exists(client, "/");
+            firstRequest = request;
+        }
+        return request;
+    }
+
+    /** The watches end with the client; the drift check after the outage adds them again. */
+    private synchronized void discard(CuratorFramework failed) {
+        failed.close();
+        if (failed.equals(curator)) {
+            curator = null;
+            firstRequest = null;
+            watchers.clear();
         }
     }
 
@@ -116,13 +173,20 @@ final class ZooKeeperConnection implements AutoCloseable {
         if (closed) {
             throw new EnsembleUnavailableException("the store is closed");
         }
-        if (curator == null) {
-            ZKClientConfig config = new ZKClientConfig();
-            config.setProperty(ZKClientConfig.ZOOKEEPER_REQUEST_TIMEOUT, Integer.toString(timeoutMillis));
-            config.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(MAX_RESPONSE_BYTES));
+        String login = access.login();
+        if (config == null) {
+            ZKClientConfig created = new ZKClientConfig();
+            created.setProperty(ZKClientConfig.ZOOKEEPER_REQUEST_TIMEOUT, Integer.toString(timeoutMillis));
+            created.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(MAX_RESPONSE_BYTES));
             if (tls != null) {
-                tls.configure(config);
+                tls.configure(created);
             }
+            if (login != null && access.isSasl()) {
+                SaslLogins.add(created, login);
+            }
+            config = created;
+        }
+        if (curator == null) {
             CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
                     .connectString(servers)
                     // keep the configured addresses, instead of those that the ensemble reports
@@ -132,10 +196,15 @@ final class ZooKeeperConnection implements AutoCloseable {
                     .maxCloseWaitMs(timeoutMillis)
                     .retryPolicy(RETRY)
                     .zkClientConfig(config);
-            if (access.login() != null) {
-                builder.authorization("digest", access.digest());
+            if (login != null && !access.isSasl()) {
+                builder.authorization("digest", login.getBytes(StandardCharsets.UTF_8));
             }
             curator = builder.build();
+            curator.getConnectionStateListenable().addListener((client, state) -> {
+                if (!state.isConnected()) {
+                    firstRequest = null;
+                }
+            });
             curator.start();
         }
         return curator;
@@ -146,6 +215,9 @@ final class ZooKeeperConnection implements AutoCloseable {
         closed = true;
         if (curator != null) {
             curator.close();
+        }
+        if (config != null && access.login() != null && access.isSasl()) {
+            SaslLogins.remove(config);
         }
         if (tls != null) {
             tls.close();

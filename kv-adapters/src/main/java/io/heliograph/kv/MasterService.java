@@ -1,14 +1,28 @@
 package io.heliograph.kv;
 
+import java.util.List;
+
 /**
  * A cluster's master for service discovery. Only Consul has services; other stores ignore them.
  *
+ * @param id identifies the cluster's registration, whatever its name and tags
  * @param name name of the service, a DNS label
+ * @param tags tags of the service
  * @param cluster alias of the cluster
  * @param address IP address of the master; empty if it has none, or if the cluster is deleted: then there must be no service
  * @param port port of the master
  */
-public record MasterService(String name, String cluster, String address, int port) {
+public record MasterService(String id, String name, List<String> tags, String cluster, String address, int port) {
+
+    /** Without tags, and with the name as its ID. */
+    public MasterService(String name, String cluster, String address, int port) {
+        this(name, name, List.of(), cluster, address, port);
+    }
+
+    /** A copy with another name. */
+    public MasterService named(String other) {
+        return new MasterService(id, other, tags, cluster, address, port);
+    }
 
     /** Whether the service must be deregistered from the store. */
     public boolean isRemoved() {

@@ -5,6 +5,7 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.SecurityWarnings;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,11 +31,21 @@ final class CheckConfigCommand extends CliCommand {
                 .put("stores", configuration.stores().size());
         List<String> warnings = SecurityWarnings.of(configuration);
         summary.set("warnings", ApiClient.texts(warnings));
+        List<String> environment = new ArrayList<>();
+        for (Configuration.Store store : configuration.stores()) {
+            if (store instanceof Configuration.ConsulStore consul
+                    && !consul.environment().note().isEmpty()) {
+                environment.add(
+                        "store " + store.name() + " " + consul.environment().note());
+            }
+        }
+        summary.set("environment", ApiClient.texts(environment));
         return print(summary, () -> {
             printLine(config.file + ": valid; node " + configuration.node().id() + " of group "
                     + configuration.group() + ", "
                     + configuration.raft().members().size() + " members, "
                     + configuration.stores().size() + " stores besides the internal one");
+            environment.forEach(this::printLine);
             warnings.forEach(this::printLine);
         });
     }

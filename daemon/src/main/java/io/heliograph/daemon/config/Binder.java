@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class Binder {
 
     private final Map<Class<?>, BiFunction<Object, Section, @Nullable Object>> checks = new HashMap<>();
+    private final Map<Class<?>, Consumer<Section>> preparations = new HashMap<>();
     private final Map<Class<?>, RecordComponent[]> components = new HashMap<>();
 
     /** Calls {@code check} with each record of this type and its block. The result takes the place of the record. */
@@ -36,9 +38,16 @@ final class Binder {
         return this;
     }
 
+    /** Calls {@code preparation} with each block of this type, before its keys are read. */
+    Binder prepare(Class<? extends Record> type, Consumer<Section> preparation) {
+        preparations.put(type, preparation);
+        return this;
+    }
+
     /** Returns null if a required value is missing; the checks of that block are then skipped. */
     @Nullable
     Object read(Section block, Class<?> type) {
+        preparations.getOrDefault(type, unused -> {}).accept(block);
         Object read = readInline(block, type);
         block.done();
         return read;

@@ -2,16 +2,23 @@ package io.heliograph.daemon.config;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.daemon.layout.ServiceTemplate;
+import io.heliograph.kv.StoreTls;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.raft.TlsFiles;
+import io.heliograph.raft.net.TlsContext;
+import io.heliograph.raft.net.TlsFilesException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -371,7 +378,7 @@ public record Configuration(
             @Key(type = "key template") @Nullable String json) {}
 
     /**
-     * Certificates of a client of a store.
+     * Certificates of a client of ZooKeeper.
      *
      * @param ca CA certificates that verify the server (PEM). Changed files are loaded at the next reload.
      * @param certificate Client certificate (PEM); needs `key`.
@@ -386,19 +393,64 @@ public record Configuration(
     }
 
     /**
-     * @param url URL of the local Consul agent.
-     * @param tokenFile File of the ACL token. Changes apply within a second.
+     * @param ca CA certificates that verify the agent (PEM), or a directory of them. Default: `CONSUL_CACERT`, `CONSUL_CAPATH`, or those
+     *     of the JVM. Changed files are loaded at the next reload.
+     * @param certificate Client certificate (PEM); needs `key`. Default: `CONSUL_CLIENT_CERT`.
+     * @param key Private key of the client certificate (PEM, not encrypted). Default: `CONSUL_CLIENT_KEY`.
+     * @param serverName Name in the agent's certificate, such as `server.dc1.consul`. Default: `CONSUL_TLS_SERVER_NAME`, or the host of
+     *     `url`.
+     */
+    public record ConsulTls(
+            @Key @Nullable Path ca,
+            @Key @Nullable Path certificate,
+            @Key @Nullable Path key,
+            @Key(type = "DNS name") @Nullable String serverName) {
+
+        /**
+         * Reads the files.
+         *
+         * @param isVerified false to accept any certificate of the agent
+         * @throws TlsFilesException if a file is not usable at the time {@code now}
+         */
+        public StoreTls read(boolean isVerified, Instant now) throws TlsFilesException {
+            Optional<TlsFiles> own = certificate == null || key == null
+                    ? Optional.empty()
+                    : Optional.of(new TlsFiles(certificate, key, certificate));
+            TlsContext read;
+            if (ca == null) {
+                read = isVerified
+                        ? TlsContext.clientWithDefaultCas(own, now)
+                        : TlsContext.clientWithoutVerification(own, now);
+            } else {
+                read = Files.isDirectory(ca)
+                        ? TlsContext.clientWithCaDirectory(ca, own, now)
+                        : TlsContext.client(ca, own, now);
+            }
+            return new StoreTls(read.context(), read.trust(), serverName, isVerified);
+        }
+    }
+
+    /**
+     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it ([stores.md](../how-to/stores.md#consuls-environment-variables)).
+     * @param tokenFile File of the ACL token. Changes apply within a second. Default: `CONSUL_HTTP_TOKEN_FILE`, or the token in
+     *     `CONSUL_HTTP_TOKEN`.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
      * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
-     * @param services Whether to publish each master as a Consul service `ALIAS-master`, too ([stores.md](../how-to/stores.md#consul)).
+     * @param services Whether to publish each master as a Consul service, too ([stores.md](../how-to/stores.md#consul)).
+     * @param serviceName Name of a master's service. After a change, the services are renamed.
+     * @param serviceTags Tags of a master's service; they can contain `{alias}`.
+     * @param environment settings that only Consul's environment variables can give
      */
     public record ConsulStore(
             @Key(type = Key.NAME) String name,
             @Key(type = Key.URL) String url,
             @Key @Nullable Path tokenFile,
-            @Key @Nullable ClientTlsFiles tls,
+            @Key @Nullable ConsulTls tls,
             @Key(type = "local, all, or a list of names", fallback = "local") List<String> datacenters,
             @Key(fallback = "true") boolean services,
+            @Key(type = "name with {alias}", fallback = ServiceTemplate.DEFAULT_NAME) String serviceName,
+            @Key(type = "tags, separated by commas") List<String> serviceTags,
+            ConsulEnvironment environment,
             @Key(inline = true) StoreOptions options)
             implements Store {
 
@@ -407,10 +459,19 @@ public record Configuration(
         /** Every datacenter that the agent knows. */
         public static final List<String> ALL = List.of("all");
 
-        /** A copy that also publishes each master with this key prefix as a service. */
-        ConsulStore withServices(String masterPrefix) {
-            StoreOptions all = options.withLayout(options.layout().withServices(masterPrefix));
-            return new ConsulStore(name, url, tokenFile, tls, datacenters, services, all);
+        /** A copy with what the keys alone do not give. */
+        ConsulStore with(ConsulEnvironment variables, KeyLayout layout) {
+            return new ConsulStore(
+                    name,
+                    url,
+                    tokenFile,
+                    tls,
+                    datacenters,
+                    services,
+                    serviceName,
+                    serviceTags,
+                    variables,
+                    options.withLayout(layout));
         }
     }
 

@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.Auth;
 import io.heliograph.daemon.config.Configuration.AuthScheme;
 import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
+import io.heliograph.daemon.config.Configuration.ConsulTls;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.daemon.config.Configuration.Hooks;
 import io.heliograph.daemon.config.Configuration.Http;
@@ -26,6 +27,7 @@ import io.heliograph.daemon.config.Configuration.UserLogin;
 import io.heliograph.daemon.config.Configuration.ZooKeeperAccess;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.daemon.layout.ServiceTemplate;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Pem;
@@ -71,6 +73,7 @@ public final class ConfigurationLoader {
 
     private static final Pattern LOGGER = Pattern.compile("[A-Za-z0-9_$-]+(\\.[A-Za-z0-9_$-]+)*");
     private static final Pattern DATACENTER = Pattern.compile("[a-zA-Z0-9_-]{1,63}");
+    private static final Pattern DNS_NAME = Pattern.compile("(?=.{1,253}$)(?![0-9.]+$)[\\w-]{1,63}(\\.[\\w-]{1,63})*");
 
     /** Placeholder: this class creates settings of store adapters only to validate them. */
     private static final Owner ANY_OWNER = new Owner("placeholder");
@@ -83,6 +86,7 @@ public final class ConfigurationLoader {
     private String self = "";
     private Map<String, Member> members = Map.of();
     private String masterPrefix = "";
+    private ConsulEnvironment consulEnvironment = ConsulEnvironment.NONE;
     private final List<Store> stores = new ArrayList<>();
 
     private ConfigurationLoader(ConfigurationSource source) {
@@ -124,6 +128,8 @@ public final class ConfigurationLoader {
                 .check(Notifications.class, this::check)
                 .check(Layout.class, this::check)
                 .check(ClientTlsFiles.class, this::check)
+                .prepare(ConsulStore.class, at -> consulEnvironment = ConsulEnvironment.apply(source, at))
+                .check(ConsulTls.class, this::check)
                 .check(ConsulStore.class, this::check)
                 .check(ZooKeeperAccess.class, this::check)
                 .check(ZooKeeperStore.class, this::check)
@@ -344,14 +350,33 @@ public final class ConfigurationLoader {
     }
 
     private @Nullable ClientTlsFiles check(ClientTlsFiles tls, Section at) {
-        if ((tls.certificate() == null) != (tls.key() == null)) {
-            at.problem(tls.key() == null ? "key" : "certificate", "is missing: certificate and key belong together");
+        if (!checkPair(at, tls.certificate(), tls.key())) {
             return null;
         }
         TlsFiles own = tls.own();
         checkCa(at, "ca", tls.ca());
         if (own != null) {
             check(at, "certificate", () -> TlsContext.clientWithDefaultCas(Optional.of(own), now));
+        }
+        return tls;
+    }
+
+    private static boolean checkPair(Section at, @Nullable Path certificate, @Nullable Path key) {
+        if ((certificate == null) != (key == null)) {
+            at.problem(key == null ? "key" : "certificate", "is missing: certificate and key belong together");
+            return false;
+        }
+        return true;
+    }
+
+    private ConsulTls check(ConsulTls tls, Section at) {
+        if (checkPair(at, tls.certificate(), tls.key())) {
+            check(at, "ca", () -> new ConsulTls(tls.ca(), null, null, null).read(true, now));
+            check(at, "certificate", () -> new ConsulTls(null, tls.certificate(), tls.key(), null).read(true, now));
+        }
+        String name = tls.serverName();
+        if (name != null && !DNS_NAME.matcher(name).matches()) {
+            at.problem("server-name", "'" + name + "' is not a DNS name like server.dc1.consul");
         }
         return tls;
     }
@@ -382,7 +407,12 @@ public final class ConfigurationLoader {
                     "blank-without-quorum",
                     "needs 'datacenters: local': other nodes also write to the remote datacenters");
         }
-        return add(read.services() ? read.withServices(masterPrefix) : read, at);
+        check(at, "service-name", () -> ServiceTemplate.checkName(read.serviceName()));
+        check(at, "service-tags", () -> ServiceTemplate.checkTags(read.serviceTags()));
+        KeyLayout keys = read.options().layout();
+        ServiceTemplate services = new ServiceTemplate(read.serviceName(), read.serviceTags());
+        return add(
+                read.with(consulEnvironment, read.services() ? keys.withServices(masterPrefix, services) : keys), at);
     }
 
     private ZooKeeperAccessSettings check(ZooKeeperAccess access, Section at) {

@@ -12,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ public final class ConfigurationSource {
     private final Path file;
     private final Map<String, String> environment;
     private final Set<String> usedVariables = new HashSet<>();
+    private final Map<String, Variable> defaults = new HashMap<>();
     private final List<Problem> problems = new ArrayList<>();
 
     public ConfigurationSource(Path file, Map<String, String> environment) {
@@ -92,6 +94,14 @@ public final class ConfigurationSource {
     private ConfigurationException fatal(int line, String message) {
         problem(line, "", message);
         return new ConfigurationException(problems);
+    }
+
+    /** An environment variable, and the value that it gives a key. */
+    record Variable(String name, String value) {}
+
+    /** Values from variables of other programs, by the dotted path of their key. */
+    Map<String, Variable> defaults() {
+        return defaults;
     }
 
     /** The value of an environment variable; marks the variable as used. */

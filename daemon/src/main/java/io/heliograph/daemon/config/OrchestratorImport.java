@@ -378,8 +378,14 @@ public final class OrchestratorImport {
         String scheme = text("ConsulScheme", "http");
         String token = text("ConsulAclToken", "");
         boolean everywhere = isTrue("ConsulCrossDataCenterDistribution");
-        String ca = text("ConsulTLSCAFile", "");
-        Map<String, Object> tls = map("ca", ca);
+        String caDirectory = text("ConsulTLSCAPath", "");
+        String caFile = text("ConsulTLSCAFile", "");
+        String ca = caFile.isEmpty() ? caDirectory : caFile;
+        Map<String, Object> tls = map("ca", ca, "server-name", text("ConsulTLSServerName", ""));
+        tls.values().removeIf(""::equals);
+        if (isTrue("ConsulTLSSkipVerify")) {
+            note("ConsulTLSSkipVerify", "is not converted; set tls.ca and tls.server-name in the store consul");
+        }
         if (!text("ConsulTLSCertFile", "").isEmpty()) {
             tls.putAll(map("certificate", text("ConsulTLSCertFile", ""), "key", text("ConsulTLSPrivateKeyFile", "")));
         }
@@ -402,12 +408,19 @@ public final class OrchestratorImport {
         if (everywhere) {
             store.put("datacenters", "all");
         }
-        if (!ca.isEmpty() && Files.isReadable(Path.of(ca))) {
-            store.put("tls", tls);
-        } else if (!ca.isEmpty()) {
+        Optional<String> unreadable = Stream.of("ca", "certificate", "key")
+                .filter(key -> tls.containsKey(key) && !Files.isReadable(Path.of(String.valueOf(tls.get(key)))))
+                .findFirst();
+        if (unreadable.isPresent()) {
             note(
-                    "ConsulTLSCAFile",
+                    switch (unreadable.get()) {
+                        case "ca" -> caFile.isEmpty() ? "ConsulTLSCAPath" : "ConsulTLSCAFile";
+                        case "key" -> "ConsulTLSPrivateKeyFile";
+                        default -> "ConsulTLSCertFile";
+                    },
                     "cannot be read here, so the store consul has no block tls; see docs/how-to/stores.md");
+        } else if (!tls.isEmpty()) {
+            store.put("tls", tls);
         }
         stores.add(store);
     }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.config;
 
+import io.heliograph.daemon.config.ConfigurationSource.Variable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -92,7 +93,19 @@ public final class Section {
     }
 
     private Optional<String> overridden(String key) {
-        return source.variable(variable(at(key)));
+        return variableOf(key).map(Variable::value);
+    }
+
+    private Optional<Variable> variableOf(String key) {
+        String name = variable(at(key));
+        return source.variable(name)
+                .map(value -> new Variable(name, value))
+                .or(() -> Optional.ofNullable(source.defaults().get(at(key))));
+    }
+
+    /** Gives a key that is not set a value from this environment variable. */
+    void setDefault(String key, String variable, String value) {
+        source.defaults().put(at(key), new Variable(variable, value));
     }
 
     private @Nullable Node node(String key) {
@@ -102,9 +115,9 @@ public final class Section {
 
     private String where(String key) {
         Node node = node(key);
-        return overridden(key).isPresent()
-                ? "environment " + variable(at(key))
-                : source.place(node == null ? line : lineOf(node));
+        return variableOf(key)
+                .map(variable -> "environment " + variable.name())
+                .orElseGet(() -> source.place(node == null ? line : lineOf(node)));
     }
 
     /** Records a problem with the value of {@code key}, or with this block if it is empty. */

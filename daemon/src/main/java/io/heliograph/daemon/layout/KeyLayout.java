@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyLayout {
 
     /** The five keys of {@link io.heliograph.command.Master#entries}. */
-    public static final KeyLayout CLASSIC = new KeyLayout(List.of(), Optional.empty(), "", false);
+    public static final KeyLayout CLASSIC = new KeyLayout(List.of(), Optional.empty(), "", null);
 
     /** Maximum number of keys in a layout. */
     public static final int MAX_KEYS = 32;
@@ -39,13 +39,13 @@ public final class KeyLayout {
     private final List<Line> lines;
     private final Optional<KeyTemplate> json;
     private final String prefix;
-    private final boolean hasServices;
+    private final @Nullable ServiceTemplate services;
 
-    private KeyLayout(List<Line> lines, Optional<KeyTemplate> json, String prefix, boolean hasServices) {
+    private KeyLayout(List<Line> lines, Optional<KeyTemplate> json, String prefix, @Nullable ServiceTemplate services) {
         this.lines = List.copyOf(lines);
         this.json = json;
         this.prefix = prefix;
-        this.hasServices = hasServices;
+        this.services = services;
     }
 
     /**
@@ -61,7 +61,7 @@ public final class KeyLayout {
         List<Line> lines = new ArrayList<>();
         keys.orElse(CLASSIC_KEYS)
                 .forEach((key, value) -> lines.add(new Line(new KeyTemplate(key), new ValueTemplate(value))));
-        KeyLayout layout = new KeyLayout(lines, json.map(KeyTemplate::new), prefix, false);
+        KeyLayout layout = new KeyLayout(lines, json.map(KeyTemplate::new), prefix, null);
         layout.check();
         return layout;
     }
@@ -71,8 +71,8 @@ public final class KeyLayout {
      *
      * @param masterPrefix key prefix of masters; those with another prefix have no service
      */
-    public KeyLayout withServices(String masterPrefix) {
-        return new KeyLayout(lines, json, masterPrefix, true);
+    public KeyLayout withServices(String masterPrefix, ServiceTemplate template) {
+        return new KeyLayout(lines, json, masterPrefix, template);
     }
 
     private static Map<String, String> classicKeys() {
@@ -124,7 +124,7 @@ public final class KeyLayout {
      * @throws IllegalArgumentException if a plain entry, or its deletion, uses a key that this layout reserves for masters
      */
     public Optional<WriteSet> arrange(WriteSet set) {
-        if (isClassic() && !hasServices) {
+        if (isClassic() && services == null) {
             return Optional.of(set);
         }
         Optional<PublishedMaster> published = PublishedMaster.of(set);
@@ -132,18 +132,17 @@ public final class KeyLayout {
             return Optional.of(isClassic() ? set : plain(set));
         }
         Optional<WriteSet> arranged = isClassic() ? Optional.of(set) : arrange(set, published.get());
-        return hasServices && published.get().prefix().equals(prefix)
-                ? arranged.map(each -> each.withService(service(published.get())))
+        ServiceTemplate template = services;
+        return template != null && published.get().prefix().equals(prefix)
+                ? arranged.map(each -> each.withService(service(template, published.get())))
                 : arranged;
     }
 
-    private static MasterService service(PublishedMaster published) {
-        String name = ServiceName.of(published.alias());
+    private static MasterService service(ServiceTemplate template, PublishedMaster published) {
         Master master = published.masterOrNull();
         return master == null
-                ? new MasterService(name, published.alias(), "", 0)
-                : new MasterService(
-                        name,
+                ? template.service(published.alias(), "", 0)
+                : template.service(
                         published.alias(),
                         master.ipv4().isEmpty() ? master.ipv6() : master.ipv4(),
                         master.address().port());
@@ -213,12 +212,12 @@ public final class KeyLayout {
                 && lines.equals(that.lines)
                 && json.equals(that.json)
                 && prefix.equals(that.prefix)
-                && hasServices == that.hasServices;
+                && Objects.equals(services, that.services);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(lines, json, prefix, hasServices);
+        return Objects.hash(lines, json, prefix, services);
     }
 
     /** Whether both layouts can use the same key for a master. */

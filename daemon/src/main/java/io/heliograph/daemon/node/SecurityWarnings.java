@@ -18,6 +18,15 @@ public final class SecurityWarnings {
             warnings.add("NO ENCRYPTION BETWEEN NODES: anyone who can reach raft.listen " + raft.listen()
                     + " can read and change every master; set raft.tls on every node, see docs/how-to/tls.md");
         }
+        for (Configuration.Store store : configuration.stores()) {
+            if (store instanceof Configuration.ConsulStore consul
+                    && !consul.environment().isVerified()) {
+                warnings.add(
+                        "CONSUL NOT VERIFIED: with CONSUL_HTTP_SSL_VERIFY=false, anyone on the way to store "
+                                + store.name()
+                                + " can read its token and change masters; set tls.ca and tls.server-name, see docs/how-to/stores.md");
+            }
+        }
         Configuration.Http http = configuration.http();
         if (Loopback.isLoopback(http.listen())) {
             return warnings;

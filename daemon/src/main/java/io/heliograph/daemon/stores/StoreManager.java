@@ -1,19 +1,19 @@
 package io.heliograph.daemon.stores;
 
 import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
+import io.heliograph.daemon.config.Configuration.ConsulTls;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
+import io.heliograph.daemon.config.ConsulEnvironment;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DriftSettings;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreAdapter;
-import io.heliograph.kv.StoreTls;
 import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
 import io.heliograph.kv.jdbc.JdbcSettings;
@@ -21,8 +21,6 @@ import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
-import io.heliograph.raft.TlsFiles;
-import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,16 +31,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Opens the configured stores, and reopens a store when its configuration changes.
@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 public final class StoreManager implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreManager.class);
 
     private static final Duration INTERNAL_TIMEOUT = Duration.ofSeconds(5);
 
@@ -279,10 +281,12 @@ public final class StoreManager implements AutoCloseable {
 
     private static List<Path> files(Store store) {
         if (store instanceof ConsulStore consul && consul.tls() != null) {
-            TlsFiles own = consul.tls().own();
-            return own == null
-                    ? List.of(consul.tls().ca())
-                    : List.of(consul.tls().ca(), own.certificate(), own.key());
+            return Stream.of(
+                            consul.tls().ca(),
+                            consul.tls().certificate(),
+                            consul.tls().key())
+                    .filter(Objects::nonNull)
+                    .toList();
         }
         if (store instanceof ZooKeeperStore zookeeper && zookeeper.access().tls() != null) {
             ZooKeeperTlsSettings tls = zookeeper.access().tls();
@@ -294,24 +298,26 @@ public final class StoreManager implements AutoCloseable {
     }
 
     private static ConsulSettings settings(ConsulStore store, Owner owner) throws IOException {
-        Path token = store.tokenFile();
-        ClientTlsFiles files = store.tls();
+        ConsulEnvironment environment = store.environment();
+        if (!environment.note().isEmpty()) {
+            LOG.info("Store {} {}", store.name(), environment.note());
+        }
+        String fixedToken = environment.token();
+        Supplier<String> token = fixedToken == null ? null : () -> fixedToken;
+        ConsulTls tls =
+                store.tls() == null && !environment.isVerified() ? new ConsulTls(null, null, null, null) : store.tls();
         return new ConsulSettings(
                 store.name(),
                 owner,
                 store.url(),
                 null,
-                token == null ? null : SecretFile.open(token),
-                files == null ? null : tls(files),
+                store.tokenFile() == null ? token : SecretFile.open(store.tokenFile()),
+                environment.basicAuth(),
+                tls == null
+                        ? null
+                        : tls.read(
+                                environment.isVerified(), InstantSource.system().instant()),
                 store.options().timeout());
-    }
-
-    private static StoreTls tls(ClientTlsFiles files) throws IOException {
-        TlsContext read = TlsContext.client(
-                files.ca(),
-                Optional.ofNullable(files.own()),
-                InstantSource.system().instant());
-        return new StoreTls(read.context(), read.trust());
     }
 
     private static StoreAdapter open(Store store, Owner owner) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
+import io.heliograph.daemon.config.Configuration.ConsulTls;
 import io.heliograph.daemon.config.Configuration.Member;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.config.ConfigurationLoader;
@@ -275,7 +275,8 @@ class ImportConfigTest {
         String json =
                 """
                 {"ConsulAddress": "https://consul:8501", "ConsulTLSCAFile": "%1$s/ca.pem", "ConsulTLSCertFile": "%1$s/node.pem",
-                 "ConsulTLSPrivateKeyFile": "%1$s/node.key", "RemoveForgottenClustersFromKV": true}
+                 "ConsulTLSPrivateKeyFile": "%1$s/node.key", "RemoveForgottenClustersFromKV": true,
+                 "ConsulTLSServerName": "server.dc1.consul"}
                 """
                         .formatted(directory);
         Run run = run(json, "--to", written().toString());
@@ -285,8 +286,11 @@ class ImportConfigTest {
         ConsulStore store = (ConsulStore)
                 ConfigurationLoader.load(written(), Map.of()).stores().get(0);
         assertThat(store.tls())
-                .isEqualTo(new ClientTlsFiles(
-                        directory.resolve("ca.pem"), directory.resolve("node.pem"), directory.resolve("node.key")));
+                .isEqualTo(new ConsulTls(
+                        directory.resolve("ca.pem"),
+                        directory.resolve("node.pem"),
+                        directory.resolve("node.key"),
+                        "server.dc1.consul"));
         Files.delete(directory.resolve("ca.pem"));
         assertThat(run(json).out()).contains("ConsulTLSCAFile: cannot be read here");
     }

@@ -17,6 +17,7 @@ import io.heliograph.daemon.config.Configuration.Snapshot;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.daemon.layout.ServiceTemplate;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -107,6 +108,9 @@ class ConfigurationLoaderTest {
                                 null,
                                 ConsulStore.LOCAL,
                                 true,
+                                ServiceTemplate.DEFAULT_NAME,
+                                List.of(),
+                                ConsulEnvironment.NONE,
                                 withServices(Duration.ofSeconds(3), "my/masters")),
                         new ZooKeeperStore(
                                 "zk",
@@ -129,7 +133,8 @@ class ConfigurationLoaderTest {
     }
 
     private static StoreOptions withServices(Duration timeout, String prefix) {
-        return Defaults.storeOptions(timeout).withLayout(KeyLayout.CLASSIC.withServices(prefix));
+        return Defaults.storeOptions(timeout)
+                .withLayout(KeyLayout.CLASSIC.withServices(prefix, ServiceTemplate.DEFAULT));
     }
 
     @Test
@@ -173,6 +178,9 @@ class ConfigurationLoaderTest {
                                 null,
                                 ConsulStore.LOCAL,
                                 true,
+                                ServiceTemplate.DEFAULT_NAME,
+                                List.of(),
+                                ConsulEnvironment.NONE,
                                 withServices(Duration.ofSeconds(5), "mysql/master")),
                         new ZooKeeperStore(
                                 "z",

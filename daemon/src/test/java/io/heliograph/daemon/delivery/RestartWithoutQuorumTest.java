@@ -9,6 +9,7 @@ import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.daemon.layout.ServiceTemplate;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
@@ -51,7 +52,7 @@ class RestartWithoutQuorumTest {
     static Stream<KeyLayout> layouts() {
         return Stream.of(
                 KeyLayout.CLASSIC,
-                KeyLayout.CLASSIC.withServices(PREFIX),
+                KeyLayout.CLASSIC.withServices(PREFIX, ServiceTemplate.DEFAULT),
                 KeyLayout.of(Optional.of(Map.of("{alias}/writer", "{master}")), Optional.of("{alias}/json"), PREFIX),
                 KeyLayout.of(Optional.of(Map.of()), Optional.of("json/{alias}"), PREFIX));
     }

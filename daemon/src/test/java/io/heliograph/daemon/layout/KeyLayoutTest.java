@@ -47,12 +47,15 @@ class KeyLayoutTest {
     void when_a_plain_entry_has_the_longest_key_then_a_layout_with_services_accepts_it() {
         WriteSet plain = new WriteSet(REVISION, List.of(new Entry("a/" + "b".repeat(Limits.MAX_KEY_BYTES - 2), "1")));
 
-        assertThat(KeyLayout.CLASSIC.withServices(PREFIX).arrange(plain)).contains(plain);
+        assertThat(KeyLayout.CLASSIC
+                        .withServices(PREFIX, ServiceTemplate.DEFAULT)
+                        .arrange(plain))
+                .contains(plain);
     }
 
     @Test
     void when_a_layout_has_services_then_masters_get_one_with_their_ip_address() {
-        KeyLayout layout = KeyLayout.CLASSIC.withServices(PREFIX);
+        KeyLayout layout = KeyLayout.CLASSIC.withServices(PREFIX, ServiceTemplate.DEFAULT);
 
         assertThat(layout.arrange(ORDERS).orElseThrow())
                 .isEqualTo(ORDERS.withService(new MasterService("orders-master", "orders", "10.0.0.1", 3306)));
@@ -63,7 +66,7 @@ class KeyLayoutTest {
                         .isRemoved())
                 .isTrue();
         assertThat(of("json/{alias}")
-                        .withServices(PREFIX)
+                        .withServices(PREFIX, ServiceTemplate.DEFAULT)
                         .arrange(ORDERS)
                         .orElseThrow()
                         .service())
@@ -82,18 +85,21 @@ class KeyLayoutTest {
         "=, 380918b9-master"
     })
     void when_an_alias_is_no_dns_label_then_its_service_has_a_name_of_its_own(String alias, String service) {
-        assertThat(ServiceName.of(alias)).isEqualTo(service);
+        assertThat(ServiceTemplate.DEFAULT.nameOf(alias)).isEqualTo(service);
     }
 
     @Test
     void when_an_alias_imitates_the_service_of_another_cluster_then_it_gets_another_one() {
-        assertThat(ServiceName.of("orders-eu-4ebf9ca6")).isNotEqualTo(ServiceName.of("orders_eu"));
+        assertThat(ServiceTemplate.DEFAULT.nameOf("orders-eu-4ebf9ca6"))
+                .isNotEqualTo(ServiceTemplate.DEFAULT.nameOf("orders_eu"));
     }
 
     @Test
     void when_an_alias_is_long_then_its_service_still_fits_into_a_dns_label() {
-        assertThat(ServiceName.of("a".repeat(56))).isEqualTo("a".repeat(56) + "-master");
-        assertThat(ServiceName.of("a".repeat(57))).hasSize(63).isNotEqualTo(ServiceName.of("a".repeat(58)));
+        assertThat(ServiceTemplate.DEFAULT.nameOf("a".repeat(56))).isEqualTo("a".repeat(56) + "-master");
+        assertThat(ServiceTemplate.DEFAULT.nameOf("a".repeat(57)))
+                .hasSize(63)
+                .isNotEqualTo(ServiceTemplate.DEFAULT.nameOf("a".repeat(58)));
     }
 
     @Test
@@ -225,7 +231,7 @@ class KeyLayoutTest {
         assertThat(KeyLayout.CLASSIC.arrange(blank)).contains(blank);
 
         WriteSet arranged = of("json/{alias}", "db/{alias}", "{host}")
-                .withServices(PREFIX)
+                .withServices(PREFIX, ServiceTemplate.DEFAULT)
                 .arrange(blank)
                 .orElseThrow();
         assertThat(arranged.entries())
@@ -239,5 +245,20 @@ class KeyLayoutTest {
         assertThat(KeyLayout.withoutMaster(plain)).isSameAs(plain);
         WriteSet deletion = WriteSet.deletion(REVISION, ORDERS.keys());
         assertThat(KeyLayout.withoutMaster(deletion)).isSameAs(deletion);
+    }
+
+    @Test
+    void when_services_have_another_name_then_their_id_stays() {
+        ServiceTemplate template = new ServiceTemplate("mysql-primary-{alias}", List.of("master", "of-{alias}"));
+
+        assertThat(template.service("orders", "10.0.0.1", 3306))
+                .isEqualTo(new MasterService(
+                        "orders-master",
+                        "mysql-primary-orders",
+                        List.of("master", "of-orders"),
+                        "orders",
+                        "10.0.0.1",
+                        3306));
+        assertThat(template.nameOf("a".repeat(56))).hasSize(63);
     }
 }

@@ -3,21 +3,29 @@ package io.heliograph.daemon.stores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import com.sun.net.httpserver.Headers;
+import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
+import io.heliograph.daemon.config.ConsulEnvironment;
 import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
+import io.heliograph.daemon.layout.ServiceTemplate;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreAdapter;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +50,17 @@ class StoreManagerTest {
 
     private static Store consul(String url, String... datacenters) {
         List<String> names = datacenters.length == 0 ? ConsulStore.LOCAL : List.of(datacenters);
-        return new ConsulStore("consul", url, null, null, names, true, OPTIONS);
+        return new ConsulStore(
+                "consul",
+                url,
+                null,
+                null,
+                names,
+                true,
+                ServiceTemplate.DEFAULT_NAME,
+                List.of(),
+                ConsulEnvironment.NONE,
+                OPTIONS);
     }
 
     private List<String> names() {
@@ -83,5 +101,35 @@ class StoreManagerTest {
         stores.close();
         assertThat(stores.apply(List.of(table("a", OPTIONS)))).isEmpty();
         assertThat(names()).isEmpty();
+    }
+
+    @Test
+    void when_the_environment_has_credentials_then_consul_receives_them() throws Exception {
+        HttpServer agent = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        CompletableFuture<Headers> received = new CompletableFuture<>();
+        agent.createContext("/", exchange -> {
+            received.complete(exchange.getRequestHeaders());
+            exchange.close();
+        });
+        agent.start();
+        try {
+            stores.apply(List.of(new ConsulStore(
+                    "consul",
+                    "http://127.0.0.1:" + agent.getAddress().getPort(),
+                    null,
+                    null,
+                    ConsulStore.ALL,
+                    false,
+                    ServiceTemplate.DEFAULT_NAME,
+                    List.of(),
+                    new ConsulEnvironment("s3cret", "a:b", true, ""),
+                    OPTIONS)));
+
+            Headers headers = received.get(1, TimeUnit.MINUTES);
+            assertThat(headers.getFirst("X-Consul-Token")).isEqualTo("s3cret");
+            assertThat(headers.getFirst("Authorization")).isEqualTo("Basic YTpi");
+        } finally {
+            agent.stop(0);
+        }
     }
 }

@@ -115,9 +115,10 @@ class ConsulAccessIT {
     @Test
     void when_consul_uses_tls_then_both_sides_check_certificates() {
         int https = FreePorts.next();
+        String agent = "https://localhost:" + https;
         try (Certificates ca = new Certificates();
                 Certificates otherCa = new Certificates()) {
-            Path server = ca.issue("consul", "127.0.0.1");
+            Path server = ca.issue("consul", "127.0.0.1,server.dc1.consul");
             Path client = ca.issue("dc1", "127.0.0.1");
             Path foreign = otherCa.issue("dc1", "127.0.0.1");
             List<String> settings = List.of(
@@ -127,24 +128,56 @@ class ConsulAccessIT {
                     "key_file = \"" + server.resolve("node.key") + "\"",
                     "verify_incoming_https = true");
             try (ConsulServer consul = ConsulServer.start("tls", FreePorts.next(), "", settings);
-                    HeliographGroup group = oneNode(List.of(
-                            tls("right", consul, "127.0.0.1", https, client, client),
-                            tls("unknown-ca", consul, "127.0.0.1", https, foreign, client),
-                            tls("unknown-client", consul, "127.0.0.1", https, client, foreign),
-                            tls("other-name", consul, "localhost", https, client, client)))) {
+                    HeliographGroup group = HeliographGroup.builder()
+                            .nodes("dc1")
+                            .storeFor("dc1", tls("right", consul, "127.0.0.1", https, client, client))
+                            .storeFor("dc1", tls("unknown-ca", consul, "127.0.0.1", https, foreign, client))
+                            .storeFor("dc1", tls("unknown-client", consul, "127.0.0.1", https, client, foreign))
+                            .storeFor("dc1", tls("other-name", consul, "localhost", https, client, client))
+                            .storeFor(
+                                    "dc1",
+                                    serverName(
+                                            tls("server-name", consul, "localhost", https, client, client),
+                                            "server.dc1.consul"))
+                            .storeFor(
+                                    "dc1",
+                                    serverName(
+                                            tls("other-server-name", consul, "127.0.0.1", https, client, client),
+                                            "server.dc2.consul"))
+                            .storeFor("dc1", Map.of("name", "variables", "type", "consul", "url", agent))
+                            .environment(Map.of(
+                                    "CONSUL_HTTP_ADDR",
+                                    agent,
+                                    "CONSUL_HTTP_SSL_VERIFY",
+                                    "false",
+                                    "CONSUL_CLIENT_CERT",
+                                    client.resolve("node.pem").toString(),
+                                    "CONSUL_CLIENT_KEY",
+                                    client.resolve("node.key").toString()))
+                            .start()) {
                 HeliographNode node = group.awaitLeader();
                 node.put("/v1/clusters/tls", Map.of("master", MASTER)).orThrow();
 
                 awaitMaster(consul, "tls", MASTER);
                 awaitState(node, "right", "up");
-                for (String wrong : List.of("unknown-ca", "unknown-client", "other-name")) {
+                for (String wrong : List.of("unknown-ca", "unknown-client", "other-name", "other-server-name")) {
                     awaitState(node, wrong, "down");
                 }
                 assertThat(node.store("other-name").path("lastError").asText()).contains("localhost");
                 assertThat(node.store("unknown-ca").path("lastError").asText()).contains("trust anchors");
-                awaitDelivered(node, "right");
+                assertThat(node.log()).contains("Store variables uses CONSUL_", "CONSUL NOT VERIFIED");
+                for (String working : List.of("right", "server-name", "variables")) {
+                    awaitDelivered(node, working);
+                }
             }
         }
+    }
+
+    private static Map<String, Object> serverName(Map<String, Object> store, String name) {
+        Map<Object, Object> tls = new HashMap<>((Map<?, ?>) store.get("tls"));
+        tls.put("server-name", name);
+        store.put("tls", tls);
+        return store;
     }
 
     private static Map<String, Object> tls(

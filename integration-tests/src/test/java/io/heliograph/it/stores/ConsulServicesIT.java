@@ -15,6 +15,8 @@ import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
 import io.heliograph.testing.FreePorts;
 import java.io.IOException;
+import java.net.URI;
+import java.net.URLConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -240,5 +242,51 @@ class ConsulServicesIT {
                 .contains("10.9.9.9");
         assertThat(addresses("orders-master")).isEmpty();
         assertThat(store.serviceProblem()).contains("a node 'heliograph-masters' that another application registered");
+    }
+
+    private long index(String service) throws IOException {
+        URLConnection query = URI.create(consul.url() + "/v1/health/service/" + service)
+                .toURL()
+                .openConnection();
+        query.setRequestProperty("X-Consul-Token", MANAGEMENT_TOKEN);
+        query.getInputStream().close();
+        return Long.parseLong(query.getHeaderField("X-Consul-Index"));
+    }
+
+    private static WriteSet renamed(long counter, String address, String name, String... tags) {
+        return master("orders", counter, address)
+                .withService(new MasterService("orders-master", name, List.of(tags), "orders", address, 3306));
+    }
+
+    @Test
+    void when_name_or_tags_change_then_the_old_registration_is_replaced_or_follows_the_master() throws Exception {
+        deliver(master("orders", 1, "10.0.0.1"));
+        long index = index("orders-master");
+        for (WriteSet changed :
+                List.of(renamed(1, "10.0.0.1", "db-orders"), renamed(1, "10.0.0.1", "db-orders", "rw"))) {
+            try (ConsulStoreAdapter reloaded = open()) {
+                assertThat(reloaded.findServiceDrift(List.of(changed))).containsOnlyKeys(changed.head());
+                reloaded.repair(List.of(changed));
+                assertThat(reloaded.findServiceDrift(List.of(changed))).isEmpty();
+                assertThat(reloaded.serviceProblem()).isEmpty();
+            }
+        }
+        assertThat(addresses("orders-master")).isEmpty();
+        assertThat(index("orders-master")).as("wakes blocking queries").isGreaterThan(index);
+        assertThat(addresses("db-orders")).containsExactly("10.0.0.1:3306");
+        assertThat(read(consul.call("GET", "/v1/catalog/services", "")).path("db-orders"))
+                .hasToString("[\"rw\"]");
+
+        // Consul's own service has this name
+        WriteSet refused = renamed(2, "10.0.0.2", "consul");
+        try (ConsulStoreAdapter reloaded = open()) {
+            assertThat(reloaded.deliver(List.of(refused))).containsExactly(new StoreResult.Delivered());
+            assertThat(addresses("db-orders")).containsExactly("10.0.0.2:3306");
+            assertThat(reloaded.findServiceDrift(List.of(refused))).isEmpty();
+            assertThat(reloaded.serviceProblem()).contains("another application has registered a service 'consul'");
+
+            reloaded.deliver(List.of(renamed(3, "", "consul")));
+            assertThat(addresses("db-orders")).isEmpty();
+        }
     }
 }

@@ -79,7 +79,7 @@ final class ConsulDelivery {
     private void sendCached(List<WriteSet> batch) {
         List<PendingWrite> cached = batch.stream()
                 .filter(services::isDecided)
-                .flatMap(set -> cache.prepare(set, services.operation(set)).stream())
+                .flatMap(set -> cache.prepare(set, services.operations(set)).stream())
                 .toList();
         for (ConsulTransaction transaction : ConsulTransaction.pack(cached)) {
             if (transaction.writes().size() == 1 && !fits(transaction.writes().get(0))) {
@@ -170,7 +170,7 @@ final class ConsulDelivery {
         }
         Map<String, Long> modifyIndexes = new HashMap<>();
         boolean hasServices = transaction.writes().stream()
-                .anyMatch(write -> services.operation(write.set()).isPresent());
+                .anyMatch(write -> !services.operations(write.set()).isEmpty());
         String json = hasServices
                 ? transaction.json(owner.check(), ConsulServices.nodeOperation())
                 : transaction.json(owner.check());
@@ -256,7 +256,7 @@ final class ConsulDelivery {
                 set,
                 head == null ? 0 : head.getModifyIndex(),
                 tombstone == null ? 0 : tombstone.getModifyIndex(),
-                services.operation(set)));
+                services.operations(set)));
     }
 
     private static Revision revision(@Nullable Value value) {

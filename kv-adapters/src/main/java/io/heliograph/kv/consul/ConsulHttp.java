@@ -31,6 +31,7 @@ import java.util.stream.Collectors;
 import okhttp3.Callback;
 import okhttp3.ConnectionSpec;
 import okhttp3.Dispatcher;
+import okhttp3.Dns;
 import okhttp3.HttpUrl;
 import okhttp3.Interceptor;
 import okhttp3.MediaType;
@@ -39,6 +40,8 @@ import okhttp3.Request;
 import okhttp3.RequestBody;
 import okhttp3.ResponseBody;
 import okio.BufferedSink;
+import okio.ByteString;
+import org.jspecify.annotations.Nullable;
 import retrofit2.Call;
 import retrofit2.Response;
 import retrofit2.Retrofit;
@@ -73,6 +76,7 @@ final class ConsulHttp implements AutoCloseable {
     private static final MediaType BINARY = MediaType.get("application/octet-stream");
 
     private final HttpUrl base;
+    private final @Nullable String serverName;
     private final OkHttpClient client;
     private final KeyValueClient.Api reads;
     private final Writes writes;
@@ -90,18 +94,24 @@ final class ConsulHttp implements AutoCloseable {
     ConsulHttp(ConsulSettings settings, long maxBytes) {
         timeout = settings.timeout();
         base = Objects.requireNonNull(HttpUrl.parse(settings.url().replaceAll("/+$", "") + "/v1/"));
+        StoreTls tls = settings.tls();
+        serverName = tls == null || !base.isHttps() ? null : tls.serverName();
         OkHttpClient.Builder builder =
                 new OkHttpClient.Builder().proxy(Proxy.NO_PROXY).socketFactory(new DirectSocketFactory());
         // each watched path has a query in progress
         Dispatcher dispatcher = new Dispatcher();
         dispatcher.setMaxRequestsPerHost(dispatcher.getMaxRequests());
         builder.dispatcher(dispatcher);
-        StoreTls tls = settings.tls();
         if (!base.isHttps()) {
             // otherwise, OkHttp reads all CA certificates of the system, which delays the start of the node
             builder.connectionSpecs(List.of(ConnectionSpec.CLEARTEXT));
         } else if (tls != null) {
             builder.sslSocketFactory(tls.context().getSocketFactory(), tls.trust());
+            // the URL of a request may have the server name
+            builder.dns(name -> Dns.SYSTEM.lookup(base.host()));
+            if (!tls.isVerified()) {
+                builder.hostnameVerifier((name, session) -> true);
+            }
         }
         client = builder.connectTimeout(timeout)
                 .readTimeout(timeout)
@@ -427,7 +437,7 @@ final class ConsulHttp implements AutoCloseable {
     }
 
     /**
-     * Adds datacenter and token. Also restores the slashes in keys, which Retrofit escapes, because some proxies do not
+     * Adds datacenter, credentials and server name. Also restores the slashes in keys, which Retrofit escapes, because some proxies do not
      * accept escaped ones.
      */
     private Request prepare(Interceptor.Chain chain, ConsulSettings settings) throws IOException {
@@ -440,7 +450,18 @@ final class ConsulHttp implements AutoCloseable {
         if (settings.datacenter() != null) {
             url.addQueryParameter("dc", settings.datacenter());
         }
-        Request.Builder prepared = request.newBuilder().url(url.build());
+        Request.Builder prepared = request.newBuilder();
+        if (serverName != null) {
+            // OkHttp takes the name for TLS from the URL; a proxy in front of the agent still needs the real one
+            url.host(serverName);
+            prepared.header("Host", base.uri().getRawAuthority());
+        }
+        prepared.url(url.build());
+        if (settings.basicAuth() != null) {
+            prepared.header(
+                    "Authorization",
+                    "Basic " + ByteString.encodeUtf8(settings.basicAuth()).base64());
+        }
         Supplier<String> token = settings.token();
         if (token != null) {
             prepared.header("X-Consul-Token", token.get());

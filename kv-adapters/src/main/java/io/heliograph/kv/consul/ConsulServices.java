@@ -18,15 +18,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes masters as Consul services, in the transactions that write their keys. All services belong to one node of
- * the catalog, {@value #NODE}, and each has a fixed ID, so that there is never more than one address.
+ * the catalog, {@value #NODE}, and each has a fixed ID, so that there is never more than one address, and so that a
+ * new name replaces the old one.
  *
  * <p>Keys matter more than services: if a service cannot be published, its keys are written without it. Before the
  * first write, each service is checked for name conflicts and ACL permissions. A refused service is checked again after
- * ten seconds and at each drift check.
+ * ten seconds and at each drift check. While its new name is refused, a service follows the master under its old name.
  *
  * <p>Threads: any.
  */
@@ -43,8 +45,10 @@ final class ConsulServices {
      * Whether a service may be published.
      *
      * @param refusal why not; empty if it may
+     * @param name the name under which it is written; empty if it is not written
+     * @param isRenamed whether it was registered under another name
      */
-    private record Decision(String refusal, long nanos) {
+    private record Decision(String refusal, String name, boolean isRenamed, long nanos) {
 
         boolean isAllowed() {
             return refusal.isEmpty();
@@ -56,7 +60,7 @@ final class ConsulServices {
     }
 
     private final ConsulHttp http;
-    /** By name of the service. */
+    /** By the configured name of the service. */
     private final Map<String, Decision> decisions = new ConcurrentHashMap<>();
 
     /** Services in transactions that Consul rejected. */
@@ -74,12 +78,10 @@ final class ConsulServices {
      * @throws ReadFailure when the agent does not respond
      */
     void decide(Collection<WriteSet> sets) throws ReadFailure {
-        Set<String> open = new HashSet<>();
-        sets.stream()
+        List<MasterService> open = sets.stream()
                 .flatMap(set -> set.service().stream())
-                .map(MasterService::name)
-                .filter(name -> !isDecided(name))
-                .forEach(open::add);
+                .filter(service -> !isDecided(service.name()))
+                .toList();
         if (open.isEmpty()) {
             return;
         }
@@ -87,12 +89,20 @@ final class ConsulServices {
             decideAll(open);
         } catch (ReadFailure e) {
             // the keys are written regardless; if Consul is down, the read of the keys detects that
-            open.forEach(name -> put(name, "no response from Consul's catalog: " + e.getMessage()));
+            open.forEach(service -> refuse(service, "no response from Consul's catalog: " + e.getMessage(), Map.of()));
         }
     }
 
-    private void put(String name, String refusal) {
-        decisions.put(name, new Decision(refusal, System.nanoTime()));
+    private void allow(MasterService service, Map<String, String> registered) {
+        boolean isRenamed =
+                !registered.getOrDefault(service.id(), service.name()).equals(service.name());
+        decisions.put(service.name(), new Decision("", service.name(), isRenamed, System.nanoTime()));
+    }
+
+    /** @param registered names of the registered services, by ID */
+    private void refuse(MasterService service, String refusal, Map<String, String> registered) {
+        String oldName = rejected.contains(service.name()) ? "" : registered.getOrDefault(service.id(), "");
+        decisions.put(service.name(), new Decision(refusal, oldName, false, System.nanoTime()));
     }
 
     private boolean isDecided(String name) {
@@ -109,9 +119,10 @@ final class ConsulServices {
      * The services in the catalog.
      *
      * @param isTaken whether another application has registered a node named {@value #NODE}
+     * @param ours names of the services on that node, by ID
      * @param others services that exist only on other catalog nodes
      */
-    private record Catalog(boolean isTaken, Set<String> ours, Set<String> others, long nanos) {}
+    private record Catalog(boolean isTaken, Map<String, String> ours, Set<String> others, long nanos) {}
 
     /** Reads the whole catalog, which can be large: at most once in ten seconds. */
     private Catalog catalog() throws ReadFailure {
@@ -121,35 +132,35 @@ final class ConsulServices {
             Set<String> services = new HashSet<>();
             http.catalog("services").fieldNames().forEachRemaining(services::add);
             JsonNode node = http.catalog("node/" + NODE);
-            Set<String> ours = new HashSet<>();
-            node.path("Services").fieldNames().forEachRemaining(ours::add);
-            services.removeAll(ours);
+            Map<String, String> ours = new HashMap<>();
+            node.path("Services")
+                    .forEach(each -> ours.put(
+                            each.path("ID").asText(), each.path("Service").asText()));
+            ours.values().forEach(services::remove);
             known = new Catalog(!node.isNull() && !isOurs(node), ours, services, System.nanoTime());
             catalog = known;
         }
         return known;
     }
 
-    private void decideAll(Set<String> open) throws ReadFailure {
+    private void decideAll(List<MasterService> open) throws ReadFailure {
         Catalog now = catalog();
-        if (now.isTaken) {
-            open.forEach(
-                    name -> put(name, "the catalog has a node '" + NODE + "' that another application registered"));
-            return;
-        }
-        List<String> free = new ArrayList<>();
-        for (String name : open) {
-            if (now.ours.contains(name) && !rejected.contains(name)) {
-                put(name, ""); // already registered, with this token or another member's
+        List<MasterService> free = new ArrayList<>();
+        for (MasterService service : open) {
+            String name = service.name();
+            if (now.isTaken) {
+                refuse(service, "the catalog has a node '" + NODE + "' that another application registered", Map.of());
+            } else if (name.equals(now.ours.get(service.id())) && !rejected.contains(name)) {
+                allow(service, now.ours); // already registered, with this token or another member's
             } else if (now.others.contains(name)) {
-                put(name, "another application has registered a service '" + name + "'");
+                refuse(service, "another application has registered a service '" + name + "'", now.ours);
             } else {
-                free.add(name);
+                free.add(service);
             }
         }
         int chunk = ConsulTransaction.MAX_OPERATIONS;
         for (int from = 0; from < free.size(); from += chunk) {
-            checkPermission(free.subList(from, Math.min(free.size(), from + chunk)));
+            checkPermission(free.subList(from, Math.min(free.size(), from + chunk)), now.ours);
         }
     }
 
@@ -158,17 +169,23 @@ final class ConsulServices {
     }
 
     /** Tests the ACL with a dry run: a transaction that registers the services, but whose last operation fails. */
-    private void checkPermission(List<String> names) throws ReadFailure {
+    private void checkPermission(List<MasterService> services, Map<String, String> registered) throws ReadFailure {
         List<String> operations = new ArrayList<>(List.of(nodeOperation()));
-        names.forEach(name -> operations.add(set(new MasterService(name, "", "127.0.0.1", 1), Revision.NONE)));
+        services.forEach(each -> operations.add(
+                set(new MasterService(each.id(), each.name(), each.tags(), "", "127.0.0.1", 1), Revision.NONE)));
         operations.add(ConsulTransaction.checkIndex(Owner.KEY, 1));
         Map<Integer, String> errors = http.tryTransaction("[" + String.join(",", operations) + "]");
         errors.remove(operations.size() - 1);
         String nodeError = errors.get(0);
-        for (int i = 0; i < names.size(); i++) {
+        for (int i = 0; i < services.size(); i++) {
+            MasterService service = services.get(i);
             String error = nodeError == null ? errors.get(i + 1) : nodeError;
-            String what = nodeError == null ? "the service '" + names.get(i) + "'" : "the node '" + NODE + "'";
-            put(names.get(i), error == null ? "" : "Consul rejects " + what + ": " + error);
+            String what = nodeError == null ? "the service '" + service.name() + "'" : "the node '" + NODE + "'";
+            if (error == null) {
+                allow(service, registered);
+            } else {
+                refuse(service, "Consul rejects " + what + ": " + error, registered);
+            }
         }
     }
 
@@ -183,9 +200,9 @@ final class ConsulServices {
      * @return whether the transaction contained the service
      */
     boolean forget(WriteSet set) {
-        return set.service()
+        return written(set)
+                .flatMap(unused -> set.service())
                 .map(MasterService::name)
-                .filter(this::isAllowed)
                 .map(name -> {
                     rejected.add(name);
                     return decisions.remove(name);
@@ -193,11 +210,29 @@ final class ConsulServices {
                 .isPresent();
     }
 
-    /** The operation that publishes or removes the write set's service; empty if it has none or it was refused. */
-    Optional<String> operation(WriteSet set) {
-        return set.service()
-                .filter(service -> isAllowed(service.name()))
-                .map(service -> service.isRemoved() ? delete(service) : set(service, set.revision()));
+    /** The operations that publish or remove the write set's service; none if it has no service or that was refused. */
+    List<String> operations(WriteSet set) {
+        MasterService service = written(set).orElse(null);
+        if (service == null) {
+            return List.of();
+        }
+        if (service.isRemoved()) {
+            return List.of(delete(service));
+        }
+        // overwriting alone does not wake the blocking queries for the old name (Consul 1.8): they would keep the old
+        // master
+        Decision decision = decisions.get(service.name());
+        return decision != null && decision.isRenamed()
+                ? List.of(delete(service), set(service, set.revision()))
+                : List.of(set(service, set.revision()));
+    }
+
+    /** The write set's service under the name that may be written. */
+    private Optional<MasterService> written(WriteSet set) {
+        return set.service().flatMap(service -> Optional.ofNullable(decisions.get(service.name()))
+                .map(Decision::name)
+                .filter(name -> !name.isEmpty())
+                .map(service::named));
     }
 
     /** The operation that creates the node of the services. It must precede theirs. */
@@ -209,7 +244,10 @@ final class ConsulServices {
     private static String set(MasterService service, Revision revision) {
         String meta = "{\"cluster\":" + quoted(service.cluster()) + ",\"revision\":\"" + revision.value() + "\"}";
         String fields =
-                ",\"Address\":" + quoted(service.address()) + ",\"Port\":" + service.port() + ",\"Meta\":" + meta;
+                ",\"Address\":" + quoted(service.address()) + ",\"Port\":" + service.port() + ",\"Meta\":" + meta
+                        + service.tags().stream()
+                                .map(ConsulTransaction::quoted)
+                                .collect(Collectors.joining(",", ",\"Tags\":[", "]"));
         return operation("set", service, fields);
     }
 
@@ -218,9 +256,8 @@ final class ConsulServices {
     }
 
     private static String operation(String verb, MasterService service, String fields) {
-        String name = quoted(service.name());
-        return "{\"Service\":{\"Verb\":\"" + verb + "\",\"Node\":\"" + NODE + "\",\"Service\":{\"ID\":" + name
-                + ",\"Service\":" + name + fields + "}}}";
+        return "{\"Service\":{\"Verb\":\"" + verb + "\",\"Node\":\"" + NODE + "\",\"Service\":{\"ID\":"
+                + quoted(service.id()) + ",\"Service\":" + quoted(service.name()) + fields + "}}}";
     }
 
     /** As {@link io.heliograph.kv.StoreAdapter#findServiceDrift}. */
@@ -233,16 +270,14 @@ final class ConsulServices {
         decide(delivered);
         catalog = null;
         Map<String, String> drift = new HashMap<>();
-        if (delivered.stream().noneMatch(set -> operation(set).isPresent())) {
+        if (delivered.stream().noneMatch(set -> written(set).isPresent())) {
             return drift;
         }
         JsonNode registered = http.catalog("node/" + NODE).path("Services");
         for (WriteSet set : delivered) {
-            if (operation(set).isPresent()) {
-                MasterService service = set.service().orElseThrow();
-                compare(set, service, registered.path(service.name()))
-                        .ifPresent(difference -> drift.put(set.head(), difference));
-            }
+            written(set)
+                    .flatMap(service -> compare(set, service, registered.path(service.id())))
+                    .ifPresent(difference -> drift.put(set.head(), difference));
         }
         return drift;
     }
@@ -259,9 +294,13 @@ final class ConsulServices {
         if (registered.isMissingNode()) {
             return Optional.of(name + " is missing");
         }
+        List<String> tags = new ArrayList<>();
+        registered.path("Tags").forEach(tag -> tags.add(tag.asText()));
+        if (!registered.path("Service").asText().equals(service.name()) || !tags.equals(service.tags())) {
+            return Optional.of(name + " has another name or other tags");
+        }
         boolean isSame = registered.path("Address").asText().equals(service.address())
                 && registered.path("Port").asInt() == service.port()
-                && registered.path("Service").asText().equals(service.name())
                 && revision == set.revision().value();
         return isSame ? Optional.empty() : Optional.of(name + " has another address or revision");
     }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param url {@code http} or {@code https} URL of the agent, without user and password
  * @param datacenter the datacenter to read and write through this agent; null for the agent's own
  * @param token supplies the ACL token for every request; null for none
+ * @param basicAuth {@code user:password} for a proxy in front of the agent; null for none
  * @param tls for {@code https}; null for the default CA certificates of the JVM
  * @param timeout limit for one HTTP call, from connecting to the last byte of the response
  */
@@ -24,12 +25,13 @@ public record ConsulSettings(
         String url,
         @Nullable String datacenter,
         @Nullable Supplier<String> token,
+        @Nullable String basicAuth,
         @Nullable StoreTls tls,
         Duration timeout) {
 
     /** The agent's own datacenter, without TLS settings. */
     public ConsulSettings(String name, Owner owner, String url, @Nullable Supplier<String> token, Duration timeout) {
-        this(name, owner, url, null, token, null, timeout);
+        this(name, owner, url, null, token, null, null, timeout);
     }
 
     public ConsulSettings {
@@ -49,10 +51,10 @@ public record ConsulSettings(
 
     /** The same agent, for another datacenter and under another store name. */
     public ConsulSettings in(String storeName, String other) {
-        return new ConsulSettings(storeName, owner, url, other, token, tls, timeout);
+        return new ConsulSettings(storeName, owner, url, other, token, basicAuth, tls, timeout);
     }
 
-    /** Leaves out the token. */
+    /** Leaves out the secrets. */
     @Override
     public String toString() {
         return "ConsulSettings[name=" + name + ", url=" + url + ", datacenter=" + datacenter + ", timeout=" + timeout

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -50,12 +49,12 @@ record ConsulTransaction(List<PendingWrite> writes) {
         /**
          * @param headIndex the head's ModifyIndex, 0 if the head does not exist
          * @param tombstoneIndex the tombstone's ModifyIndex, 0 if there is none; ignored if the head exists
-         * @param service operation for the write set's service; empty for none
+         * @param service operations for the write set's service
          */
-        static PendingWrite of(WriteSet set, long headIndex, long tombstoneIndex, Optional<String> service) {
+        static PendingWrite of(WriteSet set, long headIndex, long tombstoneIndex, List<String> service) {
             List<String> operations =
                     set.isDeletion() ? deletion(set, headIndex, tombstoneIndex) : write(set, headIndex, tombstoneIndex);
-            service.ifPresent(operations::add);
+            operations.addAll(service);
             return new PendingWrite(set, headIndex, String.join(",", operations), operations.size());
         }
 

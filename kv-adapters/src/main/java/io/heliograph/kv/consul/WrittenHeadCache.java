@@ -4,6 +4,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulTransaction.PendingWrite;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -56,7 +57,7 @@ final class WrittenHeadCache {
      *
      * @param service operation for the write set's service; empty for none
      */
-    Optional<PendingWrite> prepare(WriteSet set, Optional<String> service) {
+    Optional<PendingWrite> prepare(WriteSet set, List<String> service) {
         Written written = byHead.get(set.head());
         return written != null && set.revision().isNewerThan(written.revision())
                 ? Optional.of(PendingWrite.of(set, written.modifyIndex(), 0, service))

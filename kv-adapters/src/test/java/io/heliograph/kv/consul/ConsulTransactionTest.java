@@ -10,7 +10,6 @@ import io.heliograph.kv.consul.ConsulTransaction.PendingWrite;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -26,8 +25,7 @@ class ConsulTransactionTest {
             @ForAll @IntRange(max = 30_000) int valueLength) {
         List<PendingWrite> pending = new ArrayList<>();
         for (int i = 0; i < sizes.size(); i++) {
-            pending.add(
-                    PendingWrite.of(set("h" + i, sizes.get(i), valueLength / sizes.get(i)), i, 0, Optional.empty()));
+            pending.add(PendingWrite.of(set("h" + i, sizes.get(i), valueLength / sizes.get(i)), i, 0, List.of()));
         }
 
         List<ConsulTransaction> packed = ConsulTransaction.pack(pending);

@@ -57,8 +57,6 @@ class ConsulWatchTest {
                         new Owner("test"),
                         "http://127.0.0.1:" + consul.getAddress().getPort(),
                         null,
-                        null,
-                        null,
                         Duration.ofSeconds(5)),
                 1 << 20);
     }

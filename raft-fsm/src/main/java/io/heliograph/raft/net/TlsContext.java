@@ -3,11 +3,14 @@ package io.heliograph.raft.net;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsFilesException.Part;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,10 +46,48 @@ public record TlsContext(SSLContext context, X509TrustManager trust) {
      */
     public static TlsContext client(Path ca, Optional<TlsFiles> own, Instant now) throws TlsFilesException {
         List<X509Certificate> caCertificates = TlsMaterial.caCertificates(ca, now);
-        return create(Part.CA, ca, () -> {
-            X509TrustManager trust = TlsMaterial.trustManager(caCertificates);
-            return new TlsContext(context(own.isEmpty() ? null : keys(own.get(), now), trust), trust);
+        return create(Part.CA, ca, () -> trusting(TlsMaterial.trustManager(caCertificates), own, now));
+    }
+
+    /** As {@link #client}, with the CAs of all files in a directory. Skips files without a valid certificate. */
+    public static TlsContext clientWithCaDirectory(Path directory, Optional<TlsFiles> own, Instant now)
+            throws TlsFilesException {
+        return create(Part.CA, directory, () -> {
+            List<X509Certificate> caCertificates = new ArrayList<>();
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, Files::isRegularFile)) {
+                for (Path file : files) {
+                    try {
+                        caCertificates.addAll(TlsMaterial.caCertificates(file, now));
+                    } catch (TlsFilesException e) {
+                        // a key, or an expired CA
+                    }
+                }
+            }
+            if (caCertificates.isEmpty()) {
+                throw new IOException("none of its files has a valid certificate");
+            }
+            return trusting(TlsMaterial.trustManager(caCertificates), own, now);
         });
+    }
+
+    /** As {@link #clientWithDefaultCas}, but accepts any certificate of a server. */
+    public static TlsContext clientWithoutVerification(Optional<TlsFiles> own, Instant now) throws TlsFilesException {
+        X509TrustManager any = new X509TrustManager() {
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String authType) {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public X509Certificate[] getAcceptedIssuers() {
+                return new X509Certificate[0];
+            }
+        };
+        return create(
+                Part.CERTIFICATE, own.map(TlsFiles::certificate).orElse(Path.of("")), () -> trusting(any, own, now));
     }
 
     /**
@@ -58,10 +99,12 @@ public record TlsContext(SSLContext context, X509TrustManager trust) {
      */
     public static TlsContext clientWithDefaultCas(Optional<TlsFiles> own, Instant now) throws TlsFilesException {
         Path blamed = own.map(TlsFiles::certificate).orElse(Path.of("cacerts"));
-        return create(Part.CERTIFICATE, blamed, () -> {
-            X509TrustManager trust = TlsMaterial.defaultTrustManager();
-            return new TlsContext(context(own.isEmpty() ? null : keys(own.get(), now), trust), trust);
-        });
+        return create(Part.CERTIFICATE, blamed, () -> trusting(TlsMaterial.defaultTrustManager(), own, now));
+    }
+
+    private static TlsContext trusting(X509TrustManager trust, Optional<TlsFiles> own, Instant now)
+            throws GeneralSecurityException, IOException {
+        return new TlsContext(context(own.isEmpty() ? null : keys(own.get(), now), trust), trust);
     }
 
     /**

@@ -123,7 +123,7 @@ final class JdbcDelivery {
         String line = describe.apply(failure);
         return switch (SqlFailure.kindOf(failure)) {
             case CONFLICT -> new StoreResult.Conflict(line);
-            case REJECTED -> new StoreResult.Rejected(line);
+            case REJECTED -> new StoreResult.Rejected(line + " in table " + settings.table());
             case UNAVAILABLE -> {
                 outage = line;
                 yield new StoreResult.Unavailable(line);

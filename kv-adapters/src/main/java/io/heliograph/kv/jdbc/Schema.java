@@ -13,8 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Schema {
 
-    /** SQL state that {@link SqlFailure} classifies as rejected. */
-    private static final String UNUSABLE_TABLE = "44000";
+    /** A defect of the table, in Heliograph's own words. {@link SqlFailure} classifies its SQL state as rejected. */
+    static final class UnusableTableException extends SQLException {
+        UnusableTableException(String message) {
+            super(message, "44000");
+        }
+    }
 
     private final JdbcSettings settings;
     private final Dialect dialect;
@@ -48,7 +52,7 @@ final class Schema {
         }
         Optional<String> defect = Transaction.run(connection, settings, this::defect);
         if (defect.isPresent()) {
-            throw new SQLException("table " + table + " cannot be used: " + defect.get(), UNUSABLE_TABLE);
+            throw new UnusableTableException("table " + table + " cannot be used: " + defect.get());
         }
         checked = true;
     }

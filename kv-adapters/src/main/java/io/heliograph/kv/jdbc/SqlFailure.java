@@ -119,7 +119,10 @@ final class SqlFailure {
     /** A server's messages can quote rows, and are replaced. The driver's own have no error number; PostgreSQL's are in class 08. */
     private static String line(Throwable failure) {
         return ErrorMessages.oneLine(failure, cause -> {
-            if (cause instanceof SQLException e && e.getSQLState() != null && !isDriverDefault(e)) {
+            if (cause instanceof SQLException e
+                    && e.getSQLState() != null
+                    && !isDriverDefault(e)
+                    && !(e instanceof Schema.UnusableTableException)) {
                 if (e.getErrorCode() > 0) {
                     return ServerText.error(Integer.toString(e.getErrorCode()));
                 } else if (e.getErrorCode() == 0 && !e.getSQLState().startsWith("08")) {

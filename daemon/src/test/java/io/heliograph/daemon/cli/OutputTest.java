@@ -132,8 +132,9 @@ class OutputTest {
                 http: {listen: "127.0.0.1:2"}
                 """);
         assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json").out())
-                .isEqualToIgnoringWhitespace("{\"file\":\"" + file
-                        + "\",\"node\":\"dc1\",\"group\":\"orders\",\"members\":1,\"stores\":0,\"warnings\":[]}");
+                .isEqualToIgnoringWhitespace(
+                        "{\"file\":\"" + file
+                                + "\",\"node\":\"dc1\",\"group\":\"orders\",\"members\":1,\"stores\":0,\"warnings\":[],\"environment\":[]}");
         Files.writeString(file, "group: orders\n");
         assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json")
                         .err()

@@ -282,7 +282,7 @@ public final class Metrics implements DeliveryMetrics {
     /**
      * A change is counted one scrape after its series is created: Prometheus does not see the increase of a counter that first appears with 1.
      */
-    private synchronized void updateMasterChanges() {
+    private void updateMasterChanges() {
         uncounted.forEach(Counter::increment);
         uncounted.clear();
         for (MasterChange change : masterChanges.get()) {
@@ -297,7 +297,7 @@ public final class Metrics implements DeliveryMetrics {
         }
     }
 
-    private synchronized void updateTopology() {
+    private void updateTopology() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         List<MultiGauge.Row<?>> ready = new ArrayList<>();
         topology.get().forEach((alias, status) -> {
@@ -326,7 +326,7 @@ public final class Metrics implements DeliveryMetrics {
         lag.register(rows, true);
     }
 
-    private synchronized void updateStores() {
+    private void updateStores() {
         List<StoreStatus> now = stores.get();
         // Start each counter at 0: Prometheus does not see the increase of a counter that first appears with 1
         now.forEach(status -> List.of(CounterKind.values()).forEach(kind -> counter(kind, status.name())));
@@ -386,8 +386,8 @@ public final class Metrics implements DeliveryMetrics {
                 .record(duration);
     }
 
-    /** All metrics in the Prometheus text format. */
-    public String scrape() {
+    /** All metrics in the Prometheus text format. One at a time: a scrape replaces gauges, which another would miss or see twice. */
+    public synchronized String scrape() {
         updateStores();
         updateTopology();
         updateLags();
@@ -397,7 +397,7 @@ public final class Metrics implements DeliveryMetrics {
     }
 
     /** Compares the labels with the state, so that it does not matter how a cluster or a store went away. */
-    private synchronized void removeObsolete() {
+    private void removeObsolete() {
         List<Meter> meters = registry.getMeters();
         List<String> storeNames = stores.get().stream().map(StoreStatus::name).toList();
         for (Meter meter : meters) {

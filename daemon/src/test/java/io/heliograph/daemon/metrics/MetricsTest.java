@@ -30,9 +30,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -209,6 +212,24 @@ class MetricsTest {
         assertThat(metrics.scrape()).contains(series + "1.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
         assertThat(metrics.scrape()).contains(series + "2.0");
+    }
+
+    @Test
+    void when_several_servers_scrape_at_once_then_each_gets_every_series() {
+        Metrics metrics = new Metrics();
+        Map<HostPort, Integer> lags = new HashMap<>();
+        IntStream.rangeClosed(1, 50).forEach(port -> lags.put(new HostPort("db", port), 1));
+        metrics.watchLags(() -> Map.of("orders", lags));
+
+        List<CompletableFuture<Void>> scrapers = Stream.generate(() -> CompletableFuture.runAsync(
+                        () -> IntStream.range(0, 20)
+                                .forEach(i -> assertThat(metrics.scrape().lines())
+                                        .filteredOn(line -> line.startsWith("heliograph_replication_lag_seconds"))
+                                        .hasSameSizeAs(lags.keySet())),
+                        task -> new Thread(task).start()))
+                .limit(4)
+                .toList();
+        scrapers.forEach(CompletableFuture::join);
     }
 
     @Test

@@ -1,8 +1,11 @@
 package io.heliograph.daemon.http.server;
 
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -15,16 +18,20 @@ final class LargeResponseLimiter {
 
     /** Responses that are built at the same time. */
     static final int MAX_BUILDING = 2;
-    /** Requests that may wait for their turn to build a response. Each holds a thread. */
-    static final int MAX_WAITING = 16;
     /** Shorter responses are not counted. */
     static final int LARGE_BYTES = 64 * 1024;
 
     private static final int SHARE_OF_HEAP = 8;
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private final Semaphore building = new Semaphore(MAX_BUILDING, true);
-    private final Semaphore buildingOrWaiting = new Semaphore(MAX_BUILDING + MAX_WAITING);
+    private final ThreadPoolExecutor builders = new ThreadPoolExecutor(
+            MAX_BUILDING,
+            MAX_BUILDING,
+            10,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory("response", true));
+
     private final AtomicLong unsentBytes = new AtomicLong();
     private volatile long rejectedNanos;
     private final Duration timeout;
@@ -43,32 +50,24 @@ final class LargeResponseLimiter {
     LargeResponseLimiter(Duration timeout, long maxUnsentBytes) {
         this.timeout = timeout;
         this.maxUnsentBytes = maxUnsentBytes;
+        builders.allowCoreThreadTimeOut(true);
     }
 
     /**
-     * Builds a response; blocks while {@value #MAX_BUILDING} others are being built.
+     * Builds a response when fewer than {@value #MAX_BUILDING} others are being built. A waiting request holds no thread.
      *
-     * @throws HttpProblem 503 when too many requests wait, or after the timeout
+     * @return fails with {@link HttpProblem} 503 if its turn comes after the timeout
      */
-    <T> T build(Supplier<T> builder) {
-        if (!buildingOrWaiting.tryAcquire()) {
-            throw busy();
-        }
-        try {
-            if (!building.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw busy();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw busy();
-        } finally {
-            buildingOrWaiting.release();
-        }
-        try {
-            return builder.get();
-        } finally {
-            building.release();
-        }
+    CompletableFuture<String> build(Supplier<String> builder) {
+        long end = System.nanoTime() + timeout.toNanos();
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    if (System.nanoTime() - end > 0) {
+                        throw busy();
+                    }
+                    return builder.get();
+                },
+                builders);
     }
 
     /**

@@ -218,7 +218,7 @@ public final class RequestDispatcher extends Handler.Abstract {
                                 ? write(route.handler(), apiRequest)
                                 : route.handler().begin(apiRequest);
                     })
-                    .thenApply(this::build);
+                    .thenCompose(this::build);
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
@@ -228,10 +228,10 @@ public final class RequestDispatcher extends Handler.Abstract {
                 : result;
     }
 
-    private ApiResponse build(ApiResponse response) {
+    private CompletableFuture<ApiResponse> build(ApiResponse response) {
         return response.content() instanceof ApiResponse.Deferred deferred
-                ? response.with(new ApiResponse.Text(largeResponses.build(deferred.text())))
-                : response;
+                ? largeResponses.build(deferred.text()).thenApply(text -> response.with(new ApiResponse.Text(text)))
+                : CompletableFuture.completedFuture(response);
     }
 
     /** A rejected login gets an audit line on every route. On audited routes, {@link #call} writes it. */

@@ -172,12 +172,18 @@ public final class Daemon implements AutoCloseable {
                 configuration.notifications().timeout(),
                 InstantSource.system(),
                 metrics::notified));
-        Supplier<List<NodeWarning>> warnings =
-                () -> Stream.concat(check.warnings().stream(), notifier.warnings().stream())
-                        .toList();
-        LocalNode node = new LocalNode(configuration, log, machine, delivery, delivery::isOpen, warnings);
         StoreEpochs epochs = new StoreEpochs(log, delivery, configuration.kv().masterPrefix());
-        WriteService writes = writeService(node, epochs, parts.add(new AddressResolver()));
+        WriteService writes = new WriteService(
+                log,
+                machine::state,
+                () -> epochs.highest(EPOCH_TIMEOUT),
+                parts.add(new AddressResolver()),
+                InstantSource.system(),
+                configuration.kv().masterPrefix(),
+                configuration.http().requestTimeout(),
+                FormatLevel.SUPPORTED);
+        LocalNode node =
+                new LocalNode(configuration, log, machine, delivery, delivery::isOpen, () -> warnings(check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
@@ -350,16 +356,10 @@ public final class Daemon implements AutoCloseable {
                 written);
     }
 
-    private static WriteService writeService(LocalNode node, StoreEpochs epochs, AddressResolver resolver) {
-        return new WriteService(
-                node.log(),
-                node.machine()::state,
-                () -> epochs.highest(EPOCH_TIMEOUT),
-                resolver,
-                InstantSource.system(),
-                node.configuration().kv().masterPrefix(),
-                node.configuration().http().requestTimeout(),
-                FormatLevel.SUPPORTED);
+    private static List<NodeWarning> warnings(SelfCheck check, Notifier notifier, WriteService writes) {
+        Optional<NodeWarning> dns =
+                writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
+        return Stream.of(check.warnings().stream(), notifier.warnings().stream(), dns.stream()).flatMap(each -> each).toList();
     }
 
     private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {

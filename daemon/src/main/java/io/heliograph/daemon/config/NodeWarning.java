@@ -3,7 +3,7 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files, or with its notifications. The node works, but its next start, the next failover or the
+ * A problem that a node finds in its own files or name resolution, or with its notifications. The node works, but its next start, the next failover or the
  * next alert can fail.
  *
  * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
@@ -17,6 +17,7 @@ public record NodeWarning(Kind kind, String reason, String command) {
         CONFIGURATION_INVALID,
         CERTIFICATE_EXPIRES,
         CONFIGURATION_CHANGED,
+        DNS_MISMATCH,
         NOTIFICATIONS_FAILING;
 
         /** Name in the API, in metrics and in notifications. */

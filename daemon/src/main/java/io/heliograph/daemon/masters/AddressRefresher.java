@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Resolves the host names of the masters periodically, on the leader. Each round takes the next {@value #PER_ROUND} clusters, so that a large
+ * Resolves the host names of the masters periodically. Every node does, so that two can outvote a leader with a stale answer. Each round takes the next {@value #PER_ROUND} clusters, so that a large
  * group does not flood the name servers.
  */
 public final class AddressRefresher {
@@ -28,7 +28,7 @@ public final class AddressRefresher {
     }
 
     public void round() {
-        if (!log.status().isLeader()) {
+        if (!log.status().hasQuorum()) {
             return;
         }
         List<String> aliases = state.get().clusters().all().stream()

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.masters;
 
+import io.heliograph.command.Master;
+import io.heliograph.net.HostLocal;
 import io.heliograph.net.NameLookup;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
@@ -7,8 +9,8 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the IPv4 and the IPv6 address of database hosts. If a host has several of one kind, takes the lowest, so that the
- * result does not depend on their order.
+ * result does not depend on their order; a {@link HostLocal} one only if there is no other. The result is this machine's view:
+ * {@link MasterAddresses} decides what is published.
  */
 public final class AddressResolver implements AutoCloseable {
 
@@ -30,6 +33,24 @@ public final class AddressResolver implements AutoCloseable {
      */
     record ResolvedAddresses(String ipv4, String ipv6) {
         static final ResolvedAddresses NONE = new ResolvedAddresses("", "");
+
+        static ResolvedAddresses of(Master master) {
+            return new ResolvedAddresses(master.ipv4(), master.ipv6());
+        }
+
+        /** Without the addresses that other machines cannot use. */
+        ResolvedAddresses routable() {
+            return new ResolvedAddresses(HostLocal.matches(ipv4) ? "" : ipv4, HostLocal.matches(ipv6) ? "" : ipv6);
+        }
+
+        /** Whether the address that clients prefer, IPv4 if there is one, is valid only on the machine that resolved it. */
+        boolean isHostLocal() {
+            return HostLocal.matches(preferred());
+        }
+
+        String preferred() {
+            return ipv4.isEmpty() ? ipv6 : ipv4;
+        }
 
         @Override
         public String toString() {
@@ -57,15 +78,22 @@ public final class AddressResolver implements AutoCloseable {
      *     or timed out
      */
     Map<String, Optional<ResolvedAddresses>> resolve(Collection<String> hosts, Duration timeout) {
-        Map<String, CompletableFuture<Optional<ResolvedAddresses>>> lookups = new LinkedHashMap<>();
-        hosts.forEach(host -> lookups.computeIfAbsent(host, name -> lookUp(name, timeout)));
-        Map<String, Optional<ResolvedAddresses>> resolved = new HashMap<>();
-        lookups.forEach((host, lookup) -> resolved.put(host, lookup.join()));
-        return resolved;
+        return lookUp(hosts, timeout).join();
     }
 
-    /** As {@link #resolve}, for one host and without blocking. Never fails. */
-    CompletableFuture<Optional<ResolvedAddresses>> lookUp(String host, Duration timeout) {
+    /** As {@link #resolve}, without blocking. Never fails. */
+    CompletableFuture<Map<String, Optional<ResolvedAddresses>>> lookUp(Collection<String> hosts, Duration timeout) {
+        Map<String, CompletableFuture<Optional<ResolvedAddresses>>> lookups = new HashMap<>();
+        hosts.forEach(host -> lookups.computeIfAbsent(host, name -> lookUp(name, timeout)));
+        return CompletableFuture.allOf(lookups.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> {
+                    Map<String, Optional<ResolvedAddresses>> resolved = new HashMap<>();
+                    lookups.forEach((host, lookup) -> resolved.put(host, lookup.join()));
+                    return resolved;
+                });
+    }
+
+    private CompletableFuture<Optional<ResolvedAddresses>> lookUp(String host, Duration timeout) {
         return names.resolve(host, timeout).handle((found, failure) -> {
             if (failure == null) {
                 return Optional.of(lowest(found));
@@ -79,18 +107,15 @@ public final class AddressResolver implements AutoCloseable {
     }
 
     private static ResolvedAddresses lowest(List<InetAddress> addresses) {
-        String ipv4 = "";
-        String ipv6 = "";
-        for (InetAddress address : addresses) {
-            String text = address.getHostAddress();
-            if (address instanceof Inet4Address && (ipv4.isEmpty() || text.compareTo(ipv4) < 0)) {
-                ipv4 = text;
-            } else if (address instanceof Inet6Address) {
-                String withoutZone = text.replaceFirst("%.*", "");
-                ipv6 = ipv6.isEmpty() || withoutZone.compareTo(ipv6) < 0 ? withoutZone : ipv6;
-            }
-        }
-        return new ResolvedAddresses(ipv4, ipv6);
+        return new ResolvedAddresses(lowest(addresses, Inet4Address.class), lowest(addresses, Inet6Address.class));
+    }
+
+    private static String lowest(List<InetAddress> addresses, Class<? extends InetAddress> family) {
+        return addresses.stream()
+                .filter(family::isInstance)
+                .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+                .min(Comparator.comparing(HostLocal::matches).thenComparing(Comparator.naturalOrder()))
+                .orElse("");
     }
 
     @Override

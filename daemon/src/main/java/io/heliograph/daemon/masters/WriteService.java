@@ -21,6 +21,8 @@ import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
+import io.heliograph.daemon.masters.MasterAddresses.Purpose;
+import io.heliograph.daemon.masters.MasterAddresses.Resolved;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.CommandResult;
@@ -39,17 +41,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -57,6 +54,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -73,17 +71,12 @@ import org.slf4j.LoggerFactory;
  * group would fence it. A group restored from a snapshot always takes a new epoch, because another group may have been
  * restored from the same snapshot.
  *
- * <p>Threads: any. Every call but {@link #commit} blocks, for at most the request timeout and {@link #RESOLVE_TIMEOUT}.
+ * <p>Threads: any. Every call but {@link #commit} blocks, for at most the request timeout and a few times {@link MasterAddresses#TIMEOUT}.
  */
 public final class WriteService {
 
-    /** Time to resolve all hosts of one write. */
-    static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(1);
-
     private static final Duration PAUSE = Duration.ofMillis(50);
 
-    private static final int MAX_NAMED_HOSTS = 5;
-    private static final int MAX_KNOWN_HOSTS = 10_000;
     private static final Logger LOG = LoggerFactory.getLogger(WriteService.class);
 
     private final ReplicatedLog log;
@@ -94,8 +87,7 @@ public final class WriteService {
     private final String prefix;
     private final Duration timeout;
     private final FormatLevel.Support formats;
-    /** Last resolved addresses by host, former masters included: they can be promoted again. */
-    private final Map<String, ResolvedAddresses> resolvedBefore = new ConcurrentHashMap<>();
+    private final MasterAddresses addresses;
 
     private final Object epochLock = new Object();
     /** The term in which this node made sure that the group has its epoch. */
@@ -124,6 +116,7 @@ public final class WriteService {
         this.prefix = prefix;
         this.timeout = timeout;
         this.formats = formats;
+        this.addresses = new MasterAddresses(log, state, resolver);
     }
 
     /**
@@ -133,20 +126,20 @@ public final class WriteService {
      * @throws IllegalArgumentException if alias or master cannot be stored
      */
     public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk) {
-        Addresses addresses = resolve(List.of(master.host()));
-        SetMaster command = new SetMaster(alias, prefix, addresses.master(master), null, true, "", clock.millis(), 0);
-        return (unresolvedOk ? Optional.<WriteOutcome>empty() : checkNew(alias, master, addresses))
-                .orElseGet(() -> addresses.warn(append(new AddCluster(command))));
+        Resolved resolved = resolve(alias, master, Purpose.REQUEST).join();
+        SetMaster command = new SetMaster(alias, prefix, resolved.masters().get(0), null, true, "", clock.millis(), 0);
+        return (unresolvedOk ? Optional.<WriteOutcome>empty() : checkNew(alias, master, resolved))
+                .orElseGet(() -> warn(resolved, append(new AddCluster(command))));
     }
 
     /** Rejects a new cluster whose master cannot be resolved: its name is probably mistyped. */
-    private Optional<WriteOutcome> checkNew(String alias, HostPort master, Addresses addresses) {
-        if (!addresses.unresolved().contains(master.host())) {
+    private Optional<WriteOutcome> checkNew(String alias, HostPort master, Resolved resolved) {
+        if (!resolved.hasUnresolved()) {
             return Optional.empty();
         }
         WriteOutcome unresolved = new WriteOutcome.Refused(
                 "the host " + master.host()
-                        + " cannot be resolved; check its name, or, if clients can resolve it, use heliograph cluster add --unresolved-ok");
+                        + " cannot be resolved to an address that other machines can use; check its name and /etc/hosts, or, if clients can resolve it, use heliograph cluster add --unresolved-ok");
         return catchUp()
                 .or(() -> state.get().clusters().get(alias).isPresent() ? Optional.empty() : Optional.of(unresolved));
     }
@@ -190,7 +183,7 @@ public final class WriteService {
                 .orElse(address);
     }
 
-    /** Finds the server that has this address, possibly under another name. Blocks for at most {@link #RESOLVE_TIMEOUT}. */
+    /** Finds the server that has this address, possibly under another name. Blocks for at most {@link MasterAddresses#TIMEOUT}. */
     public Optional<HostPort> findServer(HostPort address, List<HostPort> servers) {
         List<HostPort> samePort =
                 servers.stream().filter(each -> each.port() == address.port()).toList();
@@ -204,9 +197,9 @@ public final class WriteService {
                 Stream.concat(samePort.stream(), Stream.of(address))
                         .map(HostPort::host)
                         .toList(),
-                RESOLVE_TIMEOUT);
+                MasterAddresses.TIMEOUT);
         Optional<ResolvedAddresses> own = found.getOrDefault(address.host(), Optional.empty())
-                .filter(addresses -> !addresses.equals(ResolvedAddresses.NONE));
+                .filter(each -> !each.equals(ResolvedAddresses.NONE));
         return samePort.stream()
                 .filter(each -> own.isPresent() && own.equals(found.get(each.host())))
                 .findFirst();
@@ -214,7 +207,7 @@ public final class WriteService {
 
     /**
      * Finds a cluster that has this server as its master or monitors it, by host name or IP address. Blocks for at most
-     * {@link #RESOLVE_TIMEOUT}; a host that is not resolved by then is compared by name only.
+     * {@link MasterAddresses#TIMEOUT}; a host that is not resolved by then is compared by name only.
      *
      * @param own the result is empty if the server also belongs to this cluster
      * @param others the aliases to search
@@ -229,7 +222,7 @@ public final class WriteService {
         // the addresses of masters are in the state, which saves a lookup for each cluster that is not monitored
         Stream<String> monitored = clusters.monitored().stream().flatMap(cluster -> hostsOf(cluster, server.port()));
         Map<String, Optional<ResolvedAddresses>> resolved = resolver.resolve(
-                Stream.concat(Stream.of(server.host()), monitored).toList(), RESOLVE_TIMEOUT);
+                Stream.concat(Stream.of(server.host()), monitored).toList(), MasterAddresses.TIMEOUT);
         Function<String, Stream<String>> names = host -> Stream.concat(
                 Stream.of(withoutDot(host).toLowerCase(Locale.ROOT)),
                 resolved.getOrDefault(host, Optional.empty()).stream().flatMap(at -> Stream.of(at.ipv4(), at.ipv6())));
@@ -290,134 +283,65 @@ public final class WriteService {
         }
         String alias = aliasOf(given, master);
         HostPort current = expected == null ? null : canonical(expected, alias);
-        Addresses addresses = resolve(List.of(master.host()));
-        Optional<WriteOutcome> rejection = register ? checkNew(alias, master, addresses) : Optional.empty();
+        Resolved resolved = resolve(alias, master, Purpose.CHANGE_OF_MASTER).join();
+        Optional<WriteOutcome> rejection = register ? checkNew(alias, master, resolved) : Optional.empty();
         if (rejection.isPresent()) {
             return rejection.get();
         }
         SetMaster command = new SetMaster(
-                alias, prefix, addresses.master(master), current, register, reason, clock.millis(), generation);
+                alias, prefix, resolved.masters().get(0), current, register, reason, clock.millis(), generation);
         WriteOutcome outcome = append(by.isEmpty() ? command : new Attributed(by, command));
         boolean isSame = outcome instanceof WriteOutcome.Committed done && !done.changed();
         return isSame
                 ? refreshAddresses(List.of(alias))
                         .filter(WriteOutcome.Committed.class::isInstance)
                         .orElse(outcome)
-                : addresses.warn(outcome);
+                : warn(resolved, outcome);
     }
 
     /**
-     * Republishes those masters whose host names now resolve to other IP addresses. Appends nothing if there are none.
+     * Republishes those masters whose host names the nodes now resolve to other IP addresses. Appends nothing if there are none.
      *
      * @return empty if nothing has changed
      */
     public Optional<WriteOutcome> refreshAddresses(Collection<String> aliases) {
-        List<RegisteredCluster> clusters = aliases.stream()
-                .flatMap(alias -> state.get().clusters().get(alias).stream())
-                .toList();
-        Map<String, Optional<ResolvedAddresses>> now = resolver.resolve(
-                clusters.stream().map(each -> each.master().address().host()).toList(), RESOLVE_TIMEOUT);
-        List<RegisteredCluster> changed = clusters.stream()
-                .filter(cluster -> {
-                    Master master = cluster.master();
-                    return now.getOrDefault(master.address().host(), Optional.empty())
-                            .filter(found -> !found.equals(ResolvedAddresses.NONE))
-                            .filter(found -> !found.equals(new ResolvedAddresses(master.ipv4(), master.ipv6())))
-                            .isPresent();
-                })
-                .toList();
-        if (changed.isEmpty()) {
-            return Optional.empty();
-        }
-        changed.forEach(cluster -> LOG.info(
-                "The address of {}, master of {}, has changed", cluster.master().address(), cluster.alias()));
-        return Optional.of(submit(changed));
+        List<AliasedMaster> changed = new ArrayList<>();
+        addresses
+                .refresh(aliases.stream()
+                        .flatMap(alias -> state.get().clusters().get(alias).stream())
+                        .toList())
+                .forEach((alias, master) -> {
+                    LOG.info(
+                            "The address of {}, master of {}, has changed to {}",
+                            master.address(),
+                            alias,
+                            ResolvedAddresses.of(master));
+                    changed.add(new AliasedMaster(alias, master));
+                });
+        return changed.isEmpty() ? Optional.empty() : Optional.of(submitResolved(changed));
     }
 
-    /**
-     * Addresses of the hosts of one write.
-     *
-     * @param unresolved hosts that could not be resolved
-     * @param warnings for the response
-     */
-    private record Addresses(Map<String, ResolvedAddresses> byHost, Set<String> unresolved, List<String> warnings) {
-
-        Master master(HostPort address) {
-            ResolvedAddresses found = byHost.getOrDefault(address.host(), ResolvedAddresses.NONE);
-            return new Master(address, found.ipv4(), found.ipv6());
-        }
-
-        WriteOutcome warn(WriteOutcome outcome) {
-            if (!(outcome instanceof WriteOutcome.Committed done) || !done.changed() || warnings.isEmpty()) {
-                return outcome;
-            }
-            warnings.forEach(warning -> LOG.warn("{}", warning));
-            return done.with(warnings);
-        }
+    /** One line for the status if this node resolves a master to a suspect address; as of {@link #refreshAddresses}. Does not block. */
+    public Optional<String> addressWarning() {
+        return addresses.warning();
     }
 
-    /** Resolves hosts, and takes the last known addresses of those that cannot be resolved: DNS must not delay a failover. */
-    private Addresses resolve(List<String> hosts) {
-        return withLastKnown(resolver.resolve(hosts, RESOLVE_TIMEOUT));
-    }
-
-    private Addresses withLastKnown(Map<String, Optional<ResolvedAddresses>> lookups) {
-        Map<String, ResolvedAddresses> addresses = new HashMap<>();
-        lookups.forEach((host, found) -> addresses.put(host, found.orElse(ResolvedAddresses.NONE)));
-        if (addresses.values().stream().noneMatch(found -> found.ipv4().isEmpty())) {
-            remember(addresses);
-            return new Addresses(addresses, Set.of(), List.of());
-        }
-        Map<String, ResolvedAddresses> known = knownAddresses();
-        Set<String> unresolved = new TreeSet<>();
-        List<String> unknown = new ArrayList<>();
-        List<String> old = new ArrayList<>();
-        List<String> withoutIpv4 = new ArrayList<>();
-        addresses.replaceAll((host, found) -> {
-            ResolvedAddresses last = known.getOrDefault(host, ResolvedAddresses.NONE);
-            if (!found.equals(ResolvedAddresses.NONE)) {
-                if (found.ipv4().isEmpty() && !last.ipv4().isEmpty()) {
-                    withoutIpv4.add(host + " " + last.ipv4());
-                }
-                return found;
-            }
-            unresolved.add(host);
-            (last.equals(ResolvedAddresses.NONE) ? unknown : old).add((host + " " + last).strip());
-            return last;
-        });
-        List<String> warnings = new ArrayList<>();
-        warn(warnings, "published without an IP address, because the host cannot be resolved: ", unknown);
-        warn(warnings, "published with the last known IP address, because the host cannot be resolved: ", old);
-        warn(warnings, "published without an IPv4 address, because the host no longer has one: ", withoutIpv4);
-        return new Addresses(addresses, unresolved, warnings);
-    }
-
-    private static void warn(List<String> warnings, String text, List<String> hosts) {
-        if (!hosts.isEmpty()) {
-            int more = hosts.size() - MAX_NAMED_HOSTS;
-            warnings.add(text
-                    + String.join(", ", hosts.subList(0, Math.min(hosts.size(), MAX_NAMED_HOSTS)))
-                    + (more > 0 ? " and " + more + " more" : ""));
-        }
-    }
-
-    private void remember(Map<String, ResolvedAddresses> addresses) {
-        if (resolvedBefore.size() + addresses.size() > MAX_KNOWN_HOSTS) {
-            resolvedBefore.clear();
-        }
-        resolvedBefore.putAll(addresses);
-    }
-
-    /** The newest published addresses of all masters, and what this node has resolved for earlier ones. */
-    private Map<String, ResolvedAddresses> knownAddresses() {
-        Map<String, ResolvedAddresses> known = new HashMap<>(resolvedBefore);
-        state.get().clusters().all().stream()
-                .sorted(Comparator.comparing(cluster -> cluster.revision().value()))
+    private CompletableFuture<Resolved> resolve(String alias, HostPort address, Purpose purpose) {
+        Master published = state.get()
+                .clusters()
+                .get(alias)
                 .map(RegisteredCluster::master)
-                .filter(master -> !(master.ipv4() + master.ipv6()).isEmpty())
-                .forEach(master ->
-                        known.put(master.address().host(), new ResolvedAddresses(master.ipv4(), master.ipv6())));
-        return known;
+                .filter(master -> master.address().equals(address))
+                .orElse(new Master(address, "", ""));
+        return addresses.resolve(List.of(published), purpose);
+    }
+
+    private static WriteOutcome warn(Resolved resolved, WriteOutcome outcome) {
+        if (!(outcome instanceof WriteOutcome.Committed done) || !done.changed()) {
+            return outcome;
+        }
+        resolved.warnings().forEach(warning -> LOG.warn("{}", warning));
+        return done.with(resolved.warnings());
     }
 
     /**
@@ -496,12 +420,17 @@ public final class WriteService {
     }
 
     private WriteOutcome submit(List<RegisteredCluster> clusters) {
-        Addresses addresses = resolve(
-                clusters.stream().map(each -> each.master().address().host()).toList());
-        List<AliasedMaster> masters = clusters.stream()
-                .map(each -> new AliasedMaster(
-                        each.alias(), addresses.master(each.master().address())))
+        Resolved resolved = addresses
+                .resolve(clusters.stream().map(RegisteredCluster::master).toList(), Purpose.REQUEST)
+                .join();
+        List<AliasedMaster> masters = IntStream.range(0, clusters.size())
+                .mapToObj(i -> new AliasedMaster(
+                        clusters.get(i).alias(), resolved.masters().get(i)))
                 .toList();
+        return warn(resolved, submitResolved(masters));
+    }
+
+    private WriteOutcome submitResolved(List<AliasedMaster> masters) {
         Revision revision = Revision.NONE;
         List<Entry> entries = new ArrayList<>();
         Map<String, Revision> heads = new LinkedHashMap<>();
@@ -518,8 +447,7 @@ public final class WriteService {
             entries.addAll(committed.entries());
             heads.putAll(committed.heads());
         }
-        return addresses.warn(
-                new WriteOutcome.Committed(revision, !entries.isEmpty(), entries, List.of(), heads, List.of()));
+        return new WriteOutcome.Committed(revision, !entries.isEmpty(), entries, List.of(), heads, List.of());
     }
 
     /**
@@ -578,21 +506,13 @@ public final class WriteService {
 
     private CompletableFuture<WriteOutcome> commitResolved(
             SetMaster set, Function<SetMaster, Command> command, Executor executor) {
-        HostPort master = set.master().address();
-        return resolver.lookUp(master.host(), RESOLVE_TIMEOUT)
+        return resolve(set.alias(), set.master().address(), Purpose.CHANGE_OF_MASTER)
                 .thenComposeAsync(
-                        found -> {
-                            Addresses addresses = withLastKnown(Map.of(master.host(), found));
-                            SetMaster resolved = new SetMaster(
-                                    set.alias(),
-                                    prefix,
-                                    addresses.master(master),
-                                    null,
-                                    false,
-                                    set.reason(),
-                                    set.decidedAt(),
-                                    0);
-                            return startAppend(command.apply(resolved)).thenApply(addresses::warn);
+                        resolved -> {
+                            Master master = resolved.masters().get(0);
+                            SetMaster filled = new SetMaster(
+                                    set.alias(), prefix, master, null, false, set.reason(), set.decidedAt(), 0);
+                            return startAppend(command.apply(filled)).thenApply(outcome -> warn(resolved, outcome));
                         },
                         executor);
     }

@@ -21,7 +21,6 @@ import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
-import io.heliograph.raft.RaftRole;
 import io.heliograph.testing.Patience;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -380,11 +379,11 @@ class WriteServiceTest {
     }
 
     @Test
-    void when_the_name_of_a_master_leads_elsewhere_then_the_leader_notices_it() {
+    void when_the_name_of_a_master_leads_elsewhere_then_a_node_with_a_quorum_notices_it() {
         masters.publish("a", DB1, true, null, 0, "", "");
         AddressRefresher names = new AddressRefresher(log, state.machine()::state, masters);
         address = "10.0.0.9";
-        log.setStatus(RaftRole.FOLLOWER, "dc2", true);
+        log.loseLeader();
         names.round();
         assertThat(ipv4()).isEqualTo("10.0.0.1");
         log.becomeLeader();

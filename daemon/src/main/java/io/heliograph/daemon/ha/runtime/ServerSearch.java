@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.DatabaseProbe.Replicas;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.net.HostLocal;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,6 +55,9 @@ public final class ServerSearch {
     /** Number of replicas of each server, by its identity; -1 until it is known. */
     private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
 
+    /** Whether the administrator has named a host-local address. */
+    private volatile boolean isOnOneMachine;
+
     ServerSearch(
             Function<HostPort, CompletableFuture<ServerStatus>> queryStatus,
             Function<HostPort, CompletableFuture<Replicas>> queryReplicas) {
@@ -70,6 +74,7 @@ public final class ServerSearch {
         allowlist.addAll(allowed);
         allowlist.addAll(from);
         allowlist.addAll(monitored);
+        isOnOneMachine = allowlist.stream().anyMatch(server -> HostLocal.matches(server.host()));
         // monitored servers keep their names
         List<HostPort> known = Stream.of(from.stream().limit(1), monitored.stream(), from.stream())
                 .flatMap(Function.identity())
@@ -87,7 +92,8 @@ public final class ServerSearch {
     /** Probes each address at most once. */
     private CompletableFuture<ProbeResult> probeOnce(HostPort address) {
         if (!allowlist.contains(address)) {
-            if (notProbed.size() < MAX_NOT_PROBED) {
+            // a server's "127.0.0.1" is its own machine; as a monitored server, it would be published to all others
+            if (notProbed.size() < MAX_NOT_PROBED && (isOnOneMachine || !HostLocal.matches(address.host()))) {
                 notProbed.add(address);
             }
             return CompletableFuture.completedFuture(ProbeResult.NOT_PROBED);

@@ -83,6 +83,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         FAULTY("reports an error", "report errors"),
         DRIFTED("was changed by another client", "were changed by another client"),
         CONFIGURATION_INVALID("has an error", "have errors"),
+        DNS_MISMATCH("gives a suspect address for a master", "give suspect addresses for a master"),
         CERTIFICATE_EXPIRES("expires soon", "expire soon"),
         CONFIGURATION_CHANGED("needs a restart", "need a restart");
 

@@ -47,6 +47,14 @@ class ServerSearchTest {
         assertThat(find(List.of(DB1, DB2)).servers()).containsOnlyKeys(DB1, DB2);
     }
 
+    @Test
+    void when_a_server_reports_an_address_on_its_own_machine_then_it_is_not_proposed() {
+        replicas.put("db1", new Replicas(3, List.of("db2:3306", "127.0.0.1:3307", "localhost:3308")));
+        ServerSearch.Result found = find(List.of(DB1));
+        assertThat(found.notProbed()).containsExactly(DB2);
+        assertThat(found.warnings()).singleElement().asString().contains("--server");
+    }
+
     private ServerSearch.Result find(List<HostPort> from, HostPort... monitored) {
         return find(from, List.of(monitored), List.of());
     }

@@ -231,7 +231,7 @@ class HeadlineTest {
                 .put("reason", "why")
                 .put("command", "cure");
 
-        assertThat(worst().text()).matches("dc2/(certificate|configuration|token|notifications) .*");
+        assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|token|notifications) .*");
         assertThat(worst().advice()).isEqualTo("why. Run: cure");
         assertThat(worst().severity())
                 .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING);

@@ -15,6 +15,7 @@ import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -188,6 +189,7 @@ public final class Daemon implements AutoCloseable {
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
         Map<Monitoring.Kind, DatabaseProbe> probes = probes(databases, logins);
+        DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
         Topology topology = parts.add(new Topology(
                 log,
                 machine,
@@ -203,7 +205,8 @@ public final class Daemon implements AutoCloseable {
                         hookPrograms(configuration.hooks()),
                         configuration.hooks().timeout()),
                 named,
-                cluster -> undelivered(delivery, cluster)));
+                cluster -> undelivered(delivery, cluster),
+                deliveryCheck::problems));
         registerMetrics(node, topology, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply);
@@ -216,6 +219,9 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix());
         delivery.start();
         topology.start();
+        if (!probes.isEmpty()) {
+            parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, deliveryCheck::problems));
+        }
         startTasks(node, writes, parts);
         if (!receivers.isEmpty()) {
             startNotifier(notifier, new Problems(log, topology::conditions, status::problemsOfNodes), writes, parts);

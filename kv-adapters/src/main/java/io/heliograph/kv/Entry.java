@@ -12,7 +12,9 @@ public record Entry(String key, String value) {
 
     /** @throws IllegalArgumentException if key or value violates {@link Limits} */
     public Entry {
-        Limits.checkKey(key);
+        if (!key.equals(Limits.HEARTBEAT)) {
+            Limits.checkKey(key);
+        }
         Limits.checkValue(key, value);
         Objects.requireNonNull(value, "value");
     }

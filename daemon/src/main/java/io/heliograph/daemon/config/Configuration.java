@@ -354,6 +354,8 @@ public record Configuration(
      * @param drift Action on drift: `repair` rewrites the keys, `alert` only reports them.
      * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this store
      *     ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
+     * @param standbyFor The store of another node that this one is, such as `dc3/consul`. This node then keeps it current, too
+     *     ([stores.md](../how-to/stores.md#a-standby-writer)).
      * @param layout keys and values of a master
      */
     public record StoreOptions(
@@ -361,11 +363,12 @@ public record Configuration(
             @Key(fallback = "300s", range = "1s to 86400s") Duration verifyInterval,
             @Key(fallback = "repair") DriftPolicy drift,
             @Key(range = "1s to 86400s") Duration blankWithoutQuorum,
+            @Key(type = "NODE/STORE") @Nullable String standbyFor,
             @Key(block = Layout.class) KeyLayout layout) {
 
         /** A copy with this layout. */
         public StoreOptions withLayout(KeyLayout other) {
-            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, other);
+            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, other);
         }
     }
 

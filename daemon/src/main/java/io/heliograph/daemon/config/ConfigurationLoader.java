@@ -407,6 +407,9 @@ public final class ConfigurationLoader {
                     "blank-without-quorum",
                     "needs 'datacenters: local': other nodes also write to the remote datacenters");
         }
+        if (read.options().standbyFor() != null && (names.equals(ConsulStore.ALL) || names.size() > 1)) {
+            at.problem("standby-for", "names one store, so that 'datacenters' must be local, or a list of one");
+        }
         check(at, "service-name", () -> ServiceTemplate.checkName(read.serviceName()));
         check(at, "service-tags", () -> ServiceTemplate.checkTags(read.serviceTags()));
         KeyLayout keys = read.options().layout();
@@ -488,6 +491,14 @@ public final class ConfigurationLoader {
                                 + " both, or different keys"));
         if (stores.stream().anyMatch(other -> isDatacenterOf(store, other) || isDatacenterOf(other, store))) {
             at.problem("name", "names like NAME@DATACENTER are reserved for the datacenters of Consul store NAME");
+        }
+        String standbyFor = store.options().standbyFor();
+        if (standbyFor != null && !standbyFor.matches("[^/]+/[^/]+")) {
+            at.problem("standby-for", "should be NODE/STORE, such as dc3/consul, not '" + standbyFor + "'");
+        }
+        if (standbyFor != null && !store.options().blankWithoutQuorum().isZero()) {
+            at.problem(
+                    "blank-without-quorum", "cannot be combined with standby-for; set it only on the store's own node");
         }
         stores.add(store);
         return store;

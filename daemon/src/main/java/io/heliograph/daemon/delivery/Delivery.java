@@ -56,6 +56,9 @@ public final class Delivery implements AutoCloseable {
     private volatile Supplier<CompletableFuture<?>> barrier = () -> CompletableFuture.completedFuture(null);
 
     private final Map<String, DeliveryTimes> times = new ConcurrentHashMap<>();
+    /** {@code NODE/STORE} by the name of each store of which this node is the standby writer. */
+    private final Map<String, String> standbys = new ConcurrentHashMap<>();
+
     private final DeliveryNotifier notifier = new DeliveryNotifier(this::delivered);
     /** Running threads by store name; guarded by this. */
     private final Map<String, Thread> threads = new LinkedHashMap<>();
@@ -79,13 +82,14 @@ public final class Delivery implements AutoCloseable {
      * rejects it if it is outdated. Requests that wait for a delivery now wait for the new store.
      */
     public void put(String name, String type, StoreAdapter adapter, KeyLayout layout, DriftSettings drift) {
-        put(name, type, adapter, layout, drift, Duration.ZERO);
+        put(name, type, adapter, layout, drift, Duration.ZERO, null);
     }
 
     /**
      * As {@link #put(String, String, StoreAdapter, KeyLayout, DriftSettings)}.
      *
      * @param blankWithoutQuorum after this time without a quorum, the keys of masters in this store are empty; zero for never
+     * @param standbyFor {@code NODE/STORE} if this is a store of another node, and this node its standby writer; null otherwise
      */
     public synchronized void put(
             String name,
@@ -93,7 +97,8 @@ public final class Delivery implements AutoCloseable {
             StoreAdapter adapter,
             KeyLayout layout,
             DriftSettings drift,
-            Duration blankWithoutQuorum) {
+            Duration blankWithoutQuorum,
+            @Nullable String standbyFor) {
         QuorumLoss quorum = new QuorumLoss(name, blankWithoutQuorum, () -> lastContact.get(), () -> barrier.get());
         DeliveryWorker worker = new DeliveryWorker(
                 new StoreWithLayout(name, type, adapter, layout, desired, quorum),
@@ -106,6 +111,7 @@ public final class Delivery implements AutoCloseable {
             adapter.close();
             return;
         }
+        standbys.compute(name, (unused, before) -> standbyFor);
         if (timesOf != null) {
             times.put(name, timesOf.apply(name));
         }
@@ -151,6 +157,7 @@ public final class Delivery implements AutoCloseable {
         if (worker != null) {
             workers = Collections.unmodifiableMap(fewer);
             times.remove(name);
+            standbys.remove(name);
             stop(worker, threads.remove(name));
             notifier.signal();
         }
@@ -245,7 +252,11 @@ public final class Delivery implements AutoCloseable {
                 if (worker.awaitWork() && writesLast(worker)) {
                     Thread.sleep(LAST_STORE_DELAY.toMillis());
                 }
-                Duration pause = step(worker, worker::step);
+                Duration pause = step(
+                        worker,
+                        () -> standbyFor(worker.store().name()).isPresent()
+                                ? worker.stepAsStandby()
+                                : worker.stepAsPrimary(masterPrefix));
                 notifier.signal();
                 if (ownTimes != null) {
                     ownTimes.update(worker::isHeld);
@@ -276,6 +287,11 @@ public final class Delivery implements AutoCloseable {
 
     private boolean writesLast(DeliveryWorker worker) {
         return worker.store().name().equals(lastStore) && workers.size() > 1;
+    }
+
+    /** {@code NODE/STORE} if this node is the standby writer of the store. */
+    Optional<String> standbyFor(String store) {
+        return Optional.ofNullable(standbys.get(store));
     }
 
     public List<StoreStatus> status() {

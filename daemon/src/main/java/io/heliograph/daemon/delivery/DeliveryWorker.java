@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Level-triggered: a change only marks a head as due. The worker then writes the newest write set of that head. After an
  * outage, the store gets each head once, however often it changed.
  *
- * <p>Threads: {@link #step}, {@link #stepBeforeCatchUp} and {@link #awaitWork} belong to the worker's own thread; any thread may call the rest.
+ * <p>Threads: the {@code step} methods and {@link #awaitWork} belong to the worker's own thread; any thread may call the rest.
  */
 final class DeliveryWorker {
 
@@ -52,6 +52,9 @@ final class DeliveryWorker {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     private static final Duration IDLE = Duration.ofSeconds(1);
+
+    /** Between two steps of a worker that leaves the store to its other writer. */
+    private static final Duration YIELDING_PAUSE = Duration.ofMillis(500);
 
     /** A write set and the state of its head. */
     private record Write(HeadState head, WriteSet set) {}
@@ -67,12 +70,17 @@ final class DeliveryWorker {
     private final PoisonWriteDetector poison = new PoisonWriteDetector(BATCH);
     private final StoreHealth health;
     private final DriftCheck drift;
+    private final Heartbeat heartbeat;
+    private final InstantSource clock;
 
     /** Whether the store responded to a write since the last successful read: then it is up, though it cannot be read. */
     private boolean respondedSinceRead;
 
-    /** Whether {@link #stepBeforeCatchUp} has blanked the masters. */
-    private boolean isBlanked;
+    /** When {@link #blankStored} looks for masters in the store again, by {@link #clock}. */
+    private long blankDueMillis = Long.MIN_VALUE;
+
+    /** Whether this node has no quorum, and a standby writer keeps the store current. */
+    private volatile boolean isRelieved;
 
     /**
      * @param owner this group as the owner of the store
@@ -92,6 +100,8 @@ final class DeliveryWorker {
         this.backoff = new Backoff(random);
         this.health = new StoreHealth(store.name(), heads.values());
         this.drift = new DriftCheck(store, drift, heads, metrics, clock, random);
+        this.heartbeat = new Heartbeat(store.adapter(), clock);
+        this.clock = clock;
     }
 
     StoreWithLayout store() {
@@ -141,6 +151,53 @@ final class DeliveryWorker {
     }
 
     /**
+     * Replaces {@link #step} for the standby writer of a store. Without a quorum it writes nothing, because a repair would bring back masters
+     * that the other writer has blanked.
+     */
+    Duration stepAsStandby() {
+        if (store.quorum().isStale()) {
+            return YIELDING_PAUSE;
+        }
+        if (heartbeat.send(owner.get())) {
+            drift.restart();
+        }
+        return step();
+    }
+
+    /**
+     * As {@link #step}, but takes account of a standby writer while this node has no quorum.
+     *
+     * @param prefix key prefix of masters
+     */
+    Duration stepAsPrimary(String prefix) {
+        if (checkStandby()) {
+            return YIELDING_PAUSE;
+        }
+        checkQuorum();
+        if (!heartbeat.exists() || !store.quorum().isBlank()) {
+            return step();
+        }
+        // the standby may have delivered newer revisions, which would fence the write sets of this node
+        if (store.quorum().isLost()) {
+            blankStored(prefix);
+        }
+        return YIELDING_PAUSE;
+    }
+
+    /** Returns whether this node would blank the store, now or soon, but a standby writer with a quorum makes that unnecessary. */
+    private boolean checkStandby() {
+        QuorumLoss quorum = store.quorum();
+        if (quorum.isEnabled() && quorum.isStale()) {
+            heartbeat.read();
+        } else {
+            heartbeat.forget();
+            blankDueMillis = Long.MIN_VALUE;
+        }
+        isRelieved = heartbeat.hasChangedWithin(quorum.limit());
+        return isRelieved;
+    }
+
+    /**
      * Evaluates a finished drift check, then tries to write the next batch once.
      *
      * @return how long to wait before the next step
@@ -169,20 +226,30 @@ final class DeliveryWorker {
      * @param prefix key prefix of masters
      */
     void stepBeforeCatchUp(String prefix) {
-        Owner group = owner.get();
-        if (group.group() == 0) {
-            return; // without a snapshot, this node cannot tell the keys of its group from those of a namesake
+        // without a snapshot, this node cannot tell the keys of its group from those of a namesake
+        if (owner.get().group() == 0 || checkStandby()) {
+            return;
         }
         checkQuorum();
-        if (store.quorum().isBlank() && !isBlanked) {
-            try {
-                store.adapter().writeAs(group);
-                new StoredMasters(store, prefix, group.epoch()).blank();
-                isBlanked = true;
-                responded();
-            } catch (StoreException e) {
-                health.failed(String.valueOf(e.getMessage()));
-            }
+        if (store.quorum().isBlank() && store.quorum().isLost()) {
+            blankStored(prefix);
+        }
+    }
+
+    /** Repeats itself in a store with a standby writer, which may have restored the masters just before it lost the store again. */
+    private void blankStored(String prefix) {
+        if (clock.millis() < blankDueMillis) {
+            return;
+        }
+        Owner group = owner.get();
+        try {
+            store.adapter().writeAs(group);
+            new StoredMasters(store, prefix, group.epoch()).blank();
+            blankDueMillis =
+                    heartbeat.exists() ? clock.millis() + store.quorum().limit().toMillis() : Long.MAX_VALUE;
+            responded();
+        } catch (StoreException e) {
+            health.failed(String.valueOf(e.getMessage()));
         }
     }
 
@@ -432,7 +499,11 @@ final class DeliveryWorker {
             delivered = max(delivered, delivered(head));
             drifted += head.drift == null ? 0 : 1;
         }
-        String error = Stream.of(health.lastError(), store.quorum().problem(), drift.problem())
+        String error = Stream.of(
+                        health.lastError(),
+                        isRelieved ? "" : store.quorum().problem(),
+                        heartbeat.problem(),
+                        drift.problem())
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");

@@ -17,6 +17,9 @@ final class QuorumLoss {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuorumLoss.class);
 
+    /** A node that has had no contact with a quorum for this long may have missed a change of master. */
+    private static final Duration STALE = Duration.ofSeconds(2);
+
     private final String store;
     private final Duration limit;
     private final Supplier<Duration> lastContact;
@@ -47,7 +50,7 @@ final class QuorumLoss {
         if (!isEnabled()) {
             return false;
         }
-        boolean isLost = lastContact.get().compareTo(limit) > 0;
+        boolean isLost = isLost();
         if (isLost) {
             catchUp = null;
         }
@@ -78,6 +81,20 @@ final class QuorumLoss {
         boolean isDone = !catchUp.isCompletedExceptionally();
         catchUp = null;
         return isDone;
+    }
+
+    /** Whether this node has had no quorum for longer than the limit. */
+    boolean isLost() {
+        return lastContact.get().compareTo(limit) > 0;
+    }
+
+    /** Whether this node has had no quorum for a moment; true before {@link #isLost} is. */
+    boolean isStale() {
+        return lastContact.get().compareTo(STALE) > 0 || (isEnabled() && isLost());
+    }
+
+    Duration limit() {
+        return limit;
     }
 
     boolean isEnabled() {

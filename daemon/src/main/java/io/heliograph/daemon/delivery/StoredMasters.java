@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Blanks the masters in a store for a node that has not caught up since its start. The state of such a node is its last
- * snapshot: the store can hold newer revisions and further clusters.
+ * Blanks the masters in a store for a node that has not caught up since its start, or that shares the store with a standby
+ * writer: the store can hold newer revisions and further clusters.
  *
  * <p>Writes only empty values, and only with a revision from the snapshot or from the store. The fence therefore still
  * rejects older writes, and accepts the repair that follows the catch-up.

@@ -234,7 +234,8 @@ public final class StoreManager implements AutoCloseable {
                     adapter,
                     store.options().layout(),
                     drift(store.options()),
-                    store.options().blankWithoutQuorum());
+                    store.options().blankWithoutQuorum(),
+                    store.options().standbyFor());
         }
 
         private synchronized void remove(String name) {

@@ -128,6 +128,7 @@ class ConfigurationLoaderTest {
                                         Duration.ofSeconds(30),
                                         DriftPolicy.ALERT,
                                         Duration.ZERO,
+                                        null,
                                         KeyLayout.CLASSIC)));
         assertThat(read.stores()).extracting(store -> store.type()).containsExactly("consul", "zookeeper", "jdbc");
     }

@@ -33,6 +33,7 @@ public final class Defaults {
     }
 
     public static StoreOptions storeOptions(Duration timeout) {
-        return new StoreOptions(timeout, Duration.ofMinutes(5), DriftPolicy.REPAIR, Duration.ZERO, KeyLayout.CLASSIC);
+        return new StoreOptions(
+                timeout, Duration.ofMinutes(5), DriftPolicy.REPAIR, Duration.ZERO, null, KeyLayout.CLASSIC);
     }
 }

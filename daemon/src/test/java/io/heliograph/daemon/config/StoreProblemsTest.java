@@ -113,6 +113,14 @@ class StoreProblemsTest {
     }
 
     @Test
+    void when_a_standby_writer_names_no_store_or_would_blank_it_then_it_is_reported() {
+        expect(
+                "- { name: c, type: consul, url: \"http://c:8500\", standby-for: dc3, blank-without-quorum: 30s }\n",
+                "h.yaml:9: stores.c.standby-for: should be NODE/STORE, such as dc3/consul, not 'dc3'",
+                "h.yaml:9: stores.c.blank-without-quorum: cannot be combined with standby-for; set it only on the store's own node");
+    }
+
+    @Test
     void when_a_name_is_reserved_for_a_datacenter_of_another_store_then_it_is_reported() {
         expect(
                 "- { name: c@east, type: zookeeper, connect: z }\n"
@@ -136,7 +144,7 @@ class StoreProblemsTest {
     void when_a_key_belongs_to_another_type_then_it_is_unknown() {
         expect(
                 "- { name: a, type: zookeeper, connect: z, password: x }\n",
-                "h.yaml:9: stores.a.password: is not a known key; known here: type, name, connect, auth-file, auth-scheme, tls, acl, timeout, verify-interval, drift, blank-without-quorum, layout");
+                "h.yaml:9: stores.a.password: is not a known key; known here: type, name, connect, auth-file, auth-scheme, tls, acl, timeout, verify-interval, drift, blank-without-quorum, standby-for, layout");
     }
 
     @Test

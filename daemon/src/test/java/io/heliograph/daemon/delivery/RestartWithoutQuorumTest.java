@@ -251,7 +251,7 @@ class RestartWithoutQuorumTest {
         store.restore(withoutEntry);
         AtomicReference<Duration> contact = new AtomicReference<>(TOO_LONG);
         try (Delivery delivery = new Delivery(node::desired, this::owner, new Attempts())) {
-            delivery.put("consul", "fake", store, layout, DriftSettings.DEFAULT, LIMIT);
+            delivery.put("consul", "fake", store, layout, DriftSettings.DEFAULT, LIMIT, null);
             delivery.setQuorumCheck(contact::get, () -> CompletableFuture.completedFuture(1L), PREFIX);
             delivery.changedAll();
             delivery.start();

@@ -18,6 +18,7 @@ import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.Logins;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.DriftSettings;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.fakes.FakeClock;
@@ -60,6 +61,7 @@ public final class TestNode implements AutoCloseable {
     public final FakeStore store = new FakeStore();
     public final FakeLog log;
     public final Delivery delivery;
+    public final DeliveryCheck deliveryCheck;
     public volatile boolean caughtUp = true;
     public volatile Reload reload = () -> new Reload.Done(List.of(), List.of());
     public final WriteService masters;
@@ -139,6 +141,7 @@ public final class TestNode implements AutoCloseable {
         metrics.watchRaft(log::status);
         metrics.watchStores(delivery::status);
         metrics.watchWaits(delivery::waits);
+        deliveryCheck = new DeliveryCheck(log, delivery, "internal");
         topology = new Topology(
                 log,
                 state.machine(),
@@ -152,7 +155,8 @@ public final class TestNode implements AutoCloseable {
                         hooks,
                         Patience.seconds(10)),
                 new NamedServers(state.machine()::state),
-                cluster -> List.of());
+                cluster -> List.of(),
+                deliveryCheck::problems);
         HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, tokens);
         delivery.start();
     }

@@ -10,6 +10,7 @@ import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.teststores.ConsulTestStore;
 import io.heliograph.it.watch.KeyWatcher;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +54,47 @@ class SharedConsulIT {
             await().atMost(DataCentres.SOON)
                     .until(() -> consul.list("mysql/master/shared").isEmpty());
         }
+    }
+
+    @Test
+    void when_a_store_has_a_standby_writer_then_it_is_current_or_blank_whichever_writer_fails() {
+        try (ConsulServer consul = ConsulServer.start("standby");
+                HeliographGroup group = withStandby(consul).start()) {
+            HeliographNode own = group.node("dc3");
+            group.awaitLeader().publish("shared", master(1)).orThrow();
+            awaitMaster(consul, master(1));
+
+            group.cut("dc3");
+            group.awaitLeaderAmong(group.others(own))
+                    .publish("shared", master(2))
+                    .orThrow();
+            awaitMaster(consul, master(2));
+            group.cut("dc1");
+            awaitMaster(consul, "");
+            assertThat(consul.lookUp("shared-master.service.consul")).isEmpty();
+
+            own.kill9();
+            group.healAll();
+            awaitMaster(consul, master(2));
+            group.awaitLeaderAmong(group.others(own))
+                    .publish("shared", master(3))
+                    .orThrow();
+            awaitMaster(consul, master(3));
+            assertThat(consul.lookUp("shared-master.service.consul")).containsExactly("127.0.1.3");
+        }
+    }
+
+    private static GroupBuilder withStandby(ConsulServer consul) {
+        Map<String, Object> own = new HashMap<>(Stores.consul("consul", consul));
+        own.put("blank-without-quorum", "4s");
+        Map<String, Object> standby = new HashMap<>(Stores.consul("consul-dc3", consul));
+        standby.put("standby-for", "dc3/consul");
+        return HeliographGroup.builder().withRaftRelays().storeFor("dc3", own).storeFor("dc1", standby);
+    }
+
+    private static void awaitMaster(ConsulServer consul, String master) {
+        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(consul.get("mysql/master/shared"))
+                .contains(master));
     }
 
     private static GroupBuilder shared(ConsulServer consul) {

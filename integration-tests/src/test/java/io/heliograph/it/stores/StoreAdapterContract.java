@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.kv.Entry;
+import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
@@ -541,5 +542,18 @@ abstract class StoreAdapterContract {
             batch.add(cluster(tree + "/cluster" + i, revision));
         }
         return batch;
+    }
+
+    @Test
+    void when_two_standby_writers_repeat_the_heartbeat_then_only_a_read_of_its_key_shows_it() throws StoreException {
+        List<StoreAdapter> writers = List.of(store, another(), store);
+        for (int i = 0; i < writers.size(); i++) {
+            WriteSet beat = new WriteSet(Revision.of(1, 1), List.of(new Entry(Limits.HEARTBEAT, "beat " + i)));
+            assertThat(writers.get(i).repair(List.of(beat))).containsExactly(DELIVERED);
+            assertThat(store.readKeys(List.of(Limits.HEARTBEAT)))
+                    .extracting(StoredEntry::value)
+                    .containsExactly("beat " + i);
+        }
+        assertThat(store.read(Limits.RESERVED)).isEmpty();
     }
 }

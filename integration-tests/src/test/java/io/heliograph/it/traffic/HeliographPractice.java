@@ -185,7 +185,8 @@ final class HeliographPractice implements Practice {
         JsonNode response = send(request(at, "/v1/clusters/orders/switchover")
                 .timeout(SOON)
                 .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\"]}"))
+                .POST(BodyPublishers.ofString(
+                        "{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\",\"undeliverable\"]}"))
                 .build());
         String problem = response.path("detail").asText(lastProblem);
         if (!problem.equals(lastProblem)) {

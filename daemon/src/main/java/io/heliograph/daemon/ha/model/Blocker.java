@@ -60,6 +60,8 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         ASYNCHRONOUS(false),
         SPLIT_BRAIN(false),
         UNFENCED(false),
+        /** A data centre would not receive the new master. Never blocks a failover. */
+        UNDELIVERABLE(true),
         /** A running switchover or failover waits for a server. */
         WAITING(false),
 

@@ -370,6 +370,9 @@ public final class ReparentPlanner {
                                 + " can write despite read_only: revoke READ ONLY ADMIN from this user, or stop the client");
             }
         }
+        if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
+            topology.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
+        }
         List<Blocker> blockers = preflight.blockers();
         if (!request.isFailover() && blockers.isEmpty() && to != null) {
             blockers = testReplication(servers, from, to, true).stream().toList();

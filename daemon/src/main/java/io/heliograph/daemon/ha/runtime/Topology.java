@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,12 +65,14 @@ public final class Topology implements AutoCloseable {
     private final StateMachine machine;
     private final Settings settings;
     private final NamedServers named;
+    private final Supplier<List<String>> undeliverable;
     private final LiveEnvironment environment;
     private final EventLoop loop;
     private final ExecutorService preflightThreads = LiveEnvironment.pool("preflight", 64);
 
     /**
      * @param undelivered the stores of this node that do not have a cluster's newest keys
+     * @param undeliverable one line for each node or store of the group that would not receive a new master; may block
      */
     public Topology(
             ReplicatedLog log,
@@ -77,7 +80,9 @@ public final class Topology implements AutoCloseable {
             WriteService writes,
             Settings settings,
             NamedServers named,
-            Function<RegisteredCluster, List<String>> undelivered) {
+            Function<RegisteredCluster, List<String>> undelivered,
+            Supplier<List<String>> undeliverable) {
+        this.undeliverable = undeliverable;
         this.log = log;
         this.machine = machine;
         this.settings = settings;
@@ -129,6 +134,10 @@ public final class Topology implements AutoCloseable {
 
     public ReparentPlanner planner() {
         return new ReparentPlanner(this, settings, machine::state, preflightThreads);
+    }
+
+    List<String> undeliverable() {
+        return undeliverable.get();
     }
 
     /** See {@link Query.Assess}. */

@@ -210,7 +210,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     Kind.SILENT,
                     Severity.WARNING,
                     id,
-                    "check the machine, the service heliograph and the network; applications there keep the last masters",
+                    "check the machine, the service heliograph and the network; its stores keep the last masters, unless they have a standby writer",
                     ""));
         } else if (node.path("standing").asText().equals("member")
                 && !node.path("standingNote").asText().isEmpty()) {

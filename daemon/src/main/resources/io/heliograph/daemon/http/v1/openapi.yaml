@@ -276,7 +276,7 @@ paths:
               properties:
                 candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
-                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, privileged-client, maintenance, suspected-errant-transactions, older-version] } }
+                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, older-version] } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:
@@ -906,7 +906,7 @@ components:
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
-            split-brain, unfenced, no-quorum, waiting, other-data-centre, restarted]
+            split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
         command: { $ref: "#/components/schemas/Command" }

@@ -45,6 +45,7 @@ class LeaderWithoutLoginTest {
                 new Topology.Settings(
                         "dc1", probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, Map.of(), Duration.ZERO),
                 new NamedServers(node.state.machine()::state),
-                cluster -> List.of());
+                cluster -> List.of(),
+                List::of);
     }
 }

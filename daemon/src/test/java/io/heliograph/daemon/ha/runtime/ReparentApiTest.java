@@ -12,6 +12,7 @@ import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
+import io.heliograph.raft.GroupMember;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,6 +130,22 @@ class ReparentApiTest {
                 .orElseThrow()
                 .isReparenting());
         assertThat(three.source).isEqualTo(two.address().port());
+    }
+
+    @Test
+    void when_another_node_is_down_then_it_blocks_a_switchover_until_that_is_ignored_but_no_failover() {
+        node.log.members(List.of(node.log.members().get(0), new GroupMember("dc3", "10.0.0.3:1", "", false)));
+
+        JsonNode plan = post("orders/switchover", "{'dryRun':true}", 200);
+        assertThat(blockers(plan, "name")).containsExactly("undeliverable");
+        assertThat(post("orders/switchover", "{}", 409).path("detail").asText())
+                .contains("dc3 does not respond")
+                .endsWith("--ignore undeliverable");
+        assertMasterUnchanged();
+        assertThat(blockers(post("orders/failover", "{'dryRun':true}", 200), "name"))
+                .containsExactly("master-reachable");
+
+        post("orders/switchover", "{'ignore':['undeliverable']}", 200);
     }
 
     @Test

@@ -1,0 +1,140 @@
+package io.heliograph.daemon.delivery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.fakes.FakeClock;
+import io.heliograph.daemon.fakes.FakeStore;
+import io.heliograph.daemon.fakes.StateMachineFixture;
+import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.kv.Owner;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Two nodes write to one store: its own node, which blanks it after 30 s without a quorum, and a standby. */
+class StandbyWriterTest {
+
+    private static final String PREFIX = "mysql/master";
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    private final FakeStore store = new FakeStore();
+    private final FakeClock clock = new FakeClock();
+    private final Writer own = new Writer(Duration.ofSeconds(30));
+    private final Writer standby = new Writer(Duration.ZERO);
+
+    private final class Writer {
+        final StateMachineFixture state = new StateMachineFixture();
+        final Duration limit;
+        DeliveryWorker worker;
+        boolean isRunning = true;
+        boolean hasQuorum = true;
+        boolean isCaughtUp;
+        Duration lastContact = Duration.ZERO;
+
+        Writer(Duration limit) {
+            this.limit = limit;
+            restart();
+        }
+
+        void restart() {
+            isCaughtUp = false;
+            lastContact = Duration.ZERO;
+            QuorumLoss quorum =
+                    new QuorumLoss("consul", limit, () -> lastContact, () -> CompletableFuture.completedFuture(1L));
+            worker = new DeliveryWorker(
+                    new StoreWithLayout("consul", "fake", store, KeyLayout.CLASSIC, state::desired, quorum),
+                    new DriftSettings(DriftSettings.Policy.REPAIR, Duration.ofMinutes(1)),
+                    () -> new Owner("test", 1, 7),
+                    new Attempts(),
+                    clock,
+                    new Random(7));
+            state.setListeners(worker::changed, worker::changedAll);
+        }
+
+        void second() {
+            lastContact = hasQuorum ? Duration.ZERO : lastContact.plus(SECOND);
+            if (hasQuorum && !isCaughtUp) {
+                isCaughtUp = true;
+                worker.changedAll();
+            }
+            if (isRunning && !isCaughtUp) {
+                worker.stepBeforeCatchUp(PREFIX);
+            } else if (isRunning && limit.isZero()) {
+                worker.stepAsStandby();
+            } else if (isRunning) {
+                worker.stepAsPrimary(PREFIX);
+            }
+        }
+    }
+
+    @BeforeEach
+    void publish() {
+        own.state.setMaster("orders", "db1:3306");
+        standby.state.setMaster("orders", "db1:3306");
+        assertThat(mastersDuring(70)).containsExactly("db1:3306");
+    }
+
+    /** The values of the head key after each step, in order. */
+    private Set<String> mastersDuring(int seconds) {
+        Set<String> seen = new LinkedHashSet<>();
+        for (int i = 0; i < seconds; i++) {
+            clock.advance(SECOND);
+            for (Writer writer : new Writer[] {own, standby}) {
+                writer.second();
+                seen.add(store.sets().get(PREFIX + "/orders").entries().get(0).value());
+            }
+        }
+        return seen;
+    }
+
+    @Test
+    void when_its_node_is_isolated_then_the_store_is_blank_only_while_the_standby_is_gone_too() {
+        own.hasQuorum = false;
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+        standby.state.setMaster("orders", "db2:3306");
+        assertThat(mastersDuring(200)).containsExactly("db1:3306", "db2:3306");
+
+        for (int round = 0; round < 2; round++) {
+            standby.isRunning = false;
+            assertThat(mastersDuring(25)).containsExactly("db2:3306");
+            assertThat(mastersDuring(10)).containsExactly("db2:3306", "");
+            assertThat(own.worker.status().lastError()).contains("blanked");
+
+            standby.isRunning = true;
+            mastersDuring(3);
+            assertThat(mastersDuring(200)).containsExactly("db2:3306");
+            assertThat(own.worker.status().lastError()).isEmpty();
+        }
+    }
+
+    @Test
+    void when_neither_writer_has_a_quorum_then_the_standby_does_not_restore_the_masters() {
+        own.hasQuorum = false;
+        standby.hasQuorum = false;
+        assertThat(mastersDuring(35)).containsExactly("db1:3306", "");
+        assertThat(mastersDuring(200)).containsExactly("");
+
+        own.hasQuorum = true;
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+    }
+
+    @Test
+    void when_its_node_restarts_without_a_quorum_then_it_leaves_the_store_to_the_standby() {
+        own.hasQuorum = false;
+        own.restart();
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+
+        standby.hasQuorum = false;
+        assertThat(mastersDuring(40)).containsExactly("db1:3306", "");
+
+        own.isRunning = false;
+        standby.hasQuorum = true;
+        standby.restart();
+        mastersDuring(3);
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+    }
+}

@@ -152,7 +152,7 @@ class ReparentApiTest {
     void when_a_switchover_ignores_one_blocker_then_the_others_remain() {
         two.version = "11.4.2-MariaDB";
         three.version = two.version;
-        master.privilegedClient = "cron@10.0.1.5";
+        master.privilegedClient = "cron@10.0.1.5 (connection 7)";
         String body = "{'candidate':'" + two.address() + "','ignore':[%s]}";
 
         JsonNode both = post("orders/switchover", body.formatted(""), 409);

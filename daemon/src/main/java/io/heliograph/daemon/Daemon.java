@@ -183,8 +183,8 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix(),
                 configuration.http().requestTimeout(),
                 FormatLevel.SUPPORTED);
-        LocalNode node =
-                new LocalNode(configuration, log, machine, delivery, delivery::isOpen, () -> warnings(check, notifier, writes));
+        LocalNode node = new LocalNode(
+                configuration, log, machine, delivery, delivery::isOpen, () -> warnings(check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
@@ -365,7 +365,9 @@ public final class Daemon implements AutoCloseable {
     private static List<NodeWarning> warnings(SelfCheck check, Notifier notifier, WriteService writes) {
         Optional<NodeWarning> dns =
                 writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
-        return Stream.of(check.warnings().stream(), notifier.warnings().stream(), dns.stream()).flatMap(each -> each).toList();
+        return Stream.of(check.warnings().stream(), notifier.warnings().stream(), dns.stream())
+                .flatMap(each -> each)
+                .toList();
     }
 
     private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {

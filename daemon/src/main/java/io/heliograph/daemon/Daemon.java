@@ -1,5 +1,6 @@
 package io.heliograph.daemon;
 
+import io.heliograph.daemon.delivery.NewerMasters;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
@@ -183,8 +184,9 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix(),
                 configuration.http().requestTimeout(),
                 FormatLevel.SUPPORTED);
+        NewerMasters newer = new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
         LocalNode node = new LocalNode(
-                configuration, log, machine, delivery, delivery::isOpen, () -> warnings(check, notifier, writes));
+                configuration, log, machine, delivery, delivery::isOpen, () -> warnings(newer, check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
@@ -223,6 +225,7 @@ public final class Daemon implements AutoCloseable {
             parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, deliveryCheck::problems));
         }
         startTasks(node, writes, parts);
+        parts.add(new PeriodicTask("newer-masters", NewerMasters.PAUSE, () -> newer.round(keep -> writes.commit(keep, Runnable::run)))).start();
         if (!receivers.isEmpty()) {
             startNotifier(notifier, new Problems(log, topology::conditions, status::problemsOfNodes), writes, parts);
         }
@@ -362,10 +365,10 @@ public final class Daemon implements AutoCloseable {
                 written);
     }
 
-    private static List<NodeWarning> warnings(SelfCheck check, Notifier notifier, WriteService writes) {
+    private static List<NodeWarning> warnings(NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes) {
         Optional<NodeWarning> dns =
                 writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
-        return Stream.of(check.warnings().stream(), notifier.warnings().stream(), dns.stream())
+        return Stream.of(newer.warnings().stream(), check.warnings().stream(), notifier.warnings().stream(), dns.stream())
                 .flatMap(each -> each)
                 .toList();
     }

@@ -49,7 +49,8 @@ public sealed interface Command {
         SUSPEND_FAILOVER(35, SuspendFailover.class),
         ADVANCE_REPARENT(36, AdvanceReparent.class),
         ABORT_REPARENT(37, AbortReparent.class),
-        SET_ACK_STATE(38, SetAckState.class);
+        SET_ACK_STATE(38, SetAckState.class),
+        KEEP_MASTER(45, KeepMaster.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -307,7 +308,7 @@ public sealed interface Command {
 
     /**
      * Raises the epoch and gives every write set a new revision, so that all are newer than what an earlier group left
-     * in the stores. Changes nothing if the epoch is that high already.
+     * in the stores, including masters that are newer than a restored snapshot. Changes nothing if the epoch is that high already.
      *
      * @param atLeast 1 to {@link Revision#MAX_EPOCH}
      */
@@ -335,6 +336,14 @@ public sealed interface Command {
             }
         }
     }
+
+    /**
+     * Takes over a master that a store got after the snapshot that this group was restored from; registers an unknown cluster. Changes nothing
+     * if the group knows a newer one.
+     *
+     * @param stored revision of the master in the store
+     */
+    record KeepMaster(SetMaster command, Revision stored) implements Command {}
 
     /**
      * A command together with its caller.

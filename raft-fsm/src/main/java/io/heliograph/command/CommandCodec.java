@@ -14,6 +14,7 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
+import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -29,6 +30,7 @@ import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Command.SuspendFailover;
+import io.heliograph.kv.Revision;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -70,6 +72,10 @@ public final class CommandCodec {
                 BinaryFormat.writeString(out, ((SetKnown) command).alias());
                 out.writeLong(((SetKnown) command).revision());
                 BinaryFormat.writeKnown(out, ((SetKnown) command).known());
+            }
+            case KEEP_MASTER -> {
+                writeSetMaster(out, ((KeepMaster) command).command());
+                out.writeLong(((KeepMaster) command).stored().value());
             }
             case SET_DETECTED_MASTER -> {
                 out.writeLong(((SetDetectedMaster) command).revision());
@@ -186,6 +192,7 @@ public final class CommandCodec {
                     BinaryFormat.readSettings(in),
                     BinaryFormat.readSettings(in));
             case SET_KNOWN -> new SetKnown(BinaryFormat.readString(in), in.readLong(), BinaryFormat.readKnown(in));
+            case KEEP_MASTER -> new KeepMaster(readSetMaster(in), new Revision(in.readLong()));
             case SET_DETECTED_MASTER -> {
                 long revision = in.readLong();
                 yield new SetDetectedMaster(readSetMaster(in), revision);

@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,6 +39,11 @@ public final class DesiredState {
     private final AtomicLong characters = new AtomicLong();
     private final PartsHash<WriteSet> hash = new PartsHash<>(SnapshotCodec::writeSet);
 
+    /** See {@link #inherited(String)}. The state machine changes an entry after its write set. */
+    final NavigableMap<String, Revision> inherited = new ConcurrentSkipListMap<>();
+    /** Epoch of the snapshot that the group was restored from; 0 if it was not restored, or overwrites what is newer. */
+    volatile long snapshotEpoch;
+
     DesiredState(ClusterRegistry clusters) {
         this.clusters = clusters;
     }
@@ -45,6 +51,30 @@ public final class DesiredState {
     /** Whether this is the head key of a registered cluster; false for plain entries, too. */
     public boolean isOfCluster(String head) {
         return clusters.ofHead(head).isPresent();
+    }
+
+    /**
+     * For a master that a restored group knows only from its predecessor, returns the revision that it had there. A store with a higher revision
+     * of an earlier epoch has a newer master, even if this group has given the write set a new revision since. Call it before {@link #get}.
+     */
+    public Optional<Revision> inherited(String head) {
+        return Optional.ofNullable(inherited.get(head));
+    }
+
+    /** Whether the group was restored from a snapshot, and keeps the masters that are newer in a store. */
+    public boolean keepsNewerMasters() {
+        return snapshotEpoch > 0;
+    }
+
+    /** Whether a master that an earlier group wrote with this revision is newer than all that this group knows of the head. */
+    public boolean isOutdatedBy(String head, Revision stored) {
+        Optional<Revision> own = inherited(head);
+        // the operator has removed or renamed such a cluster since the restore
+        boolean isRemoved = own.isPresent() && !isOfCluster(head);
+        return keepsNewerMasters()
+                && !isRemoved
+                && stored.isNewerThan(
+                        own.or(() -> get(head).map(WriteSet::revision)).orElse(Revision.of(snapshotEpoch, 0)));
     }
 
     /** Returns the total length of all keys and values, in characters. */

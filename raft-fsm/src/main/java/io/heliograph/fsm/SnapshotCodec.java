@@ -20,7 +20,8 @@ import java.util.zip.CRC32C;
  * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, group name, long
  * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
  * clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
- * {@link ReplicatedState#pausedUntil}, and the CRC32C of all this as an int.
+ * {@link ReplicatedState#pausedUntil}; only if {@link DesiredState#keepsNewerMasters}, the long epoch of the restored snapshot and the
+ * {@link DesiredState#inherited(String) inherited} heads with their revisions; and the CRC32C of all this as an int.
  */
 final class SnapshotCodec {
 
@@ -55,6 +56,13 @@ final class SnapshotCodec {
         BinaryFormat.writeList(out, state.desired().all(), SnapshotCodec::writeSet);
         BinaryFormat.writeList(out, state.clusters().all(), SnapshotCodec::writeCluster);
         writeRest(out, state);
+        if (state.desired().keepsNewerMasters()) {
+            out.writeLong(state.desired().snapshotEpoch);
+            BinaryFormat.writeList(out, state.desired().inherited.entrySet(), (unused, each) -> {
+                BinaryFormat.writeString(out, each.getKey());
+                out.writeLong(each.getValue().value());
+            });
+        }
     }
 
     /** What nodes with the same state have in common, without the time that encoding all of it takes. */
@@ -127,6 +135,11 @@ final class SnapshotCodec {
         state.setTokens(readTokens(in));
         state.setNotified(in.readLong());
         state.setPausedUntil(in.readLong());
+        if (in.available() > 0) {
+            state.desired().snapshotEpoch = in.readLong();
+            BinaryFormat.readList(in, unused -> Map.entry(BinaryFormat.readString(in), new Revision(in.readLong())))
+                    .forEach(each -> state.desired().inherited.put(each.getKey(), each.getValue()));
+        }
         return state;
     }
 

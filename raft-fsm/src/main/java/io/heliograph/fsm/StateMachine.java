@@ -17,6 +17,7 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
+import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -85,6 +86,7 @@ public final class StateMachine {
     private static final Set<Command.Type> CONFIGURING = Set.of(
             Command.Type.ADD_CLUSTER,
             Command.Type.SET_MASTER,
+            Command.Type.KEEP_MASTER,
             Command.Type.CONFIGURE_CLUSTER,
             Command.Type.SET_ALIAS,
             Command.Type.REMOVE_CLUSTER,
@@ -163,6 +165,7 @@ public final class StateMachine {
             case CONFIGURE_CLUSTER -> configure(now, index, (ConfigureCluster) command);
             case SET_KNOWN -> setKnown(now, (SetKnown) command);
             case SET_DETECTED_MASTER -> setDetectedMaster(now, index, (SetDetectedMaster) command);
+            case KEEP_MASTER -> keepMaster(now, index, (KeepMaster) command);
             case BLANK_MASTER -> blankMaster(now, index, (BlankMaster) command);
             case BEGIN_REPARENT -> beginReparent(now, index, (BeginReparent) command, by);
             case PROMOTE_MASTER -> promoteMaster(now, index, (PromoteMaster) command);
@@ -225,13 +228,52 @@ public final class StateMachine {
             if (switchover.isPresent()) {
                 return switchover.get();
             }
-            if (isSame && !now.isBlank(cluster)) {
+            // publishing an inherited master confirms it, which needs a revision above that of every store
+            boolean confirms = now.desired().inherited(cluster.head()).isPresent()
+                    && (generation == 0 || generation > cluster.generation());
+            if (isSame && !now.isBlank(cluster) && !confirms) {
                 now.clusters().put(cluster.withGeneration(Math.max(generation, cluster.generation())));
                 return unchanged(now, cluster);
             }
         }
 
         return publishNewMaster(now, index, command, known, continued(known, command), MasterChange.Kind.PUBLISHED, by);
+    }
+
+    /** The highest stored revision wins, so that the result does not depend on the order in which the stores are read. */
+    private CommandResult keepMaster(ReplicatedState now, long index, KeepMaster command) {
+        SetMaster set = command.command();
+        String head = set.prefix() + "/" + set.alias();
+        Revision stored = command.stored();
+        RegisteredCluster cluster = now.clusters().get(set.alias()).orElse(null);
+        if (stored.epoch() >= now.epoch()
+                || !now.desired().isOutdatedBy(head, stored)
+                || (cluster != null
+                        && (!cluster.head().equals(head)
+                                || rejectDuringSwitchover(cluster).isPresent()))) {
+            return withoutKeys(false);
+        }
+        if (cluster != null
+                && cluster.master().address().equals(set.master().address())
+                && cluster.revision().isNewerThan(stored)) {
+            // this group has refreshed or blanked that master since
+            now.desired().inherited.put(head, stored);
+            listener.changed(List.of(head));
+            return withoutKeys(true);
+        }
+        // before the group has its epoch, a new revision could be mistaken for one of an earlier group
+        boolean keepsRevision =
+                now.isRestored() || (cluster != null && cluster.master().equals(set.master()) && !now.isBlank(cluster));
+        Optional<RegisteredCluster> known = Optional.ofNullable(cluster);
+        return publishNewMaster(
+                now,
+                keepsRevision ? stored : Revision.of(now.epoch(), index),
+                stored,
+                set,
+                known,
+                continued(known, set),
+                MasterChange.Kind.PUBLISHED,
+                "");
     }
 
     /** Publishing another master ends a reparent. Refilling the blank keys of the same master must not end the repointing of the others. */
@@ -619,7 +661,19 @@ public final class StateMachine {
             @Nullable Reparent reparent,
             MasterChange.Kind kind,
             String by) {
-        Revision revision = Revision.of(now.epoch(), index);
+        return publishNewMaster(now, Revision.of(now.epoch(), index), null, command, known, reparent, kind, by);
+    }
+
+    /** @param inherited see {@link DesiredState#inherited(String)}; null for a master that this group has decided on */
+    private Done publishNewMaster(
+            ReplicatedState now,
+            Revision revision,
+            @Nullable Revision inherited,
+            SetMaster command,
+            Optional<RegisteredCluster> known,
+            @Nullable Reparent reparent,
+            MasterChange.Kind kind,
+            String by) {
         // false if the same master is published after its keys were blank
         boolean isChange = known.filter(
                         old -> !old.master().address().equals(command.master().address()))
@@ -642,6 +696,7 @@ public final class StateMachine {
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
+        now.desired().inherited.compute(next.head(), (head, before) -> inherited);
         if (isChange) {
             now.history()
                     .add(new MasterChange(
@@ -658,7 +713,7 @@ public final class StateMachine {
         // after adding the history entry, because delivery looks it up
         listener.changed(heads);
         if (isChange) {
-            listener.masterChanged(index);
+            listener.masterChanged(revision.index());
         }
         return new Done(revision, true, set.entries());
     }
@@ -791,7 +846,9 @@ public final class StateMachine {
 
     private Done delete(ReplicatedState now, long index, WriteSet set) {
         Revision revision = Revision.of(now.epoch(), index);
-        listener.changed(now.desired().put(WriteSet.deletion(revision, set.keys())));
+        List<String> heads = now.desired().put(WriteSet.deletion(revision, set.keys()));
+        now.desired().inherited.remove(set.head());
+        listener.changed(heads);
         return new Done(revision, true, List.of(), set.keys());
     }
 
@@ -823,6 +880,8 @@ public final class StateMachine {
         List<WriteSet> sets = List.copyOf(now.desired().all());
         sets.forEach(set -> now.desired().put(set.withRevision(revision)));
         List.copyOf(now.clusters().all()).forEach(each -> now.clusters().put(each.withRevision(revision)));
+        now.desired().snapshotEpoch = 0;
+        now.desired().inherited.clear();
         if (!sets.isEmpty()) {
             listener.changed(sets.stream().map(WriteSet::head).toList());
         }
@@ -907,27 +966,30 @@ public final class StateMachine {
     }
 
     /**
-     * Encodes the state for a new group. Raises the epoch by one and gives every write set a new revision, so that all
-     * are newer than the last writes of the old group. See also {@link ReplicatedState#isRestored}.
+     * Encodes the state for a new group, in a higher epoch. The write sets keep their revisions, so that they overwrite nothing that the old group
+     * wrote after the snapshot. See also {@link ReplicatedState#isRestored} and {@link DesiredState#inherited(String)}.
      *
      * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no {@link AckState},
      * and starts with automatic failover paused.
      *
      * @param group random number of the new group; not 0
+     * @param storesEpoch the new epoch is also higher than this one
+     * @param amendments {@link KeepMaster} or {@link RaiseEpoch}, applied to the new state
      */
-    public synchronized byte[] snapshotOfNextEpoch(long group) {
+    public synchronized byte[] snapshotOfNextEpoch(long group, long storesEpoch, List<? extends Command> amendments) {
         ReplicatedState old = state;
-        ReplicatedState next = new ReplicatedState(old.epoch() + 1, old.lastIndex());
+        ReplicatedState next = new ReplicatedState(Math.max(old.epoch(), storesEpoch) + 1, old.lastIndex());
         next.markRestored();
         next.setGroup(group);
         next.raiseLevel(old.level());
-        Revision revision = Revision.of(next.epoch(), old.lastIndex());
-        old.desired().all().forEach(set -> next.desired().put(set.withRevision(revision)));
+        old.desired().all().forEach(next.desired()::put);
+        next.desired().snapshotEpoch = old.desired().keepsNewerMasters() ? old.desired().snapshotEpoch : old.epoch();
         for (RegisteredCluster each : old.clusters().all()) {
             Monitoring unverified = each.monitoring()
                     .map(monitoring -> monitoring.withAcks(AckState.NONE))
                     .orElse(null);
-            next.clusters().put(each.withRevision(revision).withReparent(null).withMonitoring(unverified));
+            next.clusters().put(each.withReparent(null).withMonitoring(unverified));
+            next.desired().inherited.put(each.head(), each.revision());
         }
         old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
@@ -935,6 +997,8 @@ public final class StateMachine {
         boolean hasAutomatic =
                 old.clusters().all().stream().anyMatch(each -> each.policy().isEnabled());
         next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
+        amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
+        next.markRestored(); // again, because RaiseEpoch resets it
         return snapshots.encode(next);
     }
 

@@ -74,7 +74,8 @@ class CommandCodecTest {
                         "SUSPEND_FAILOVER=35",
                         "ADVANCE_REPARENT=36",
                         "ABORT_REPARENT=37",
-                        "SET_ACK_STATE=38");
+                        "SET_ACK_STATE=38",
+                        "KEEP_MASTER=45");
     }
 
     static Stream<String> examples() {

@@ -14,6 +14,7 @@ import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
+import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -112,6 +113,11 @@ final class Commands {
                 new SetDetectedMaster(
                         new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L, 0),
                         1_099_511_627_778L));
+        examples.put(
+                "command-keep-master",
+                new KeepMaster(
+                        new SetMaster("orders", "mysql/master", IPV4, null, true, "newer", 1_700_000_000_000L, 0),
+                        Revision.of(1, 2)));
         examples.put("command-blank-master", new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
         examples.put(
                 "command-submit-masters",
@@ -285,7 +291,14 @@ final class Commands {
                 Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs())
                         .as(BlankMaster::new),
                 SetDetectedMaster.class,
-                Combinators.combine(setMasters(), Arbitraries.longs()).as(SetDetectedMaster::new));
+                Combinators.combine(setMasters(), Arbitraries.longs()).as(SetDetectedMaster::new),
+                KeepMaster.class,
+                Combinators.combine(
+                                setMasters(),
+                                Arbitraries.longs()
+                                        .between(0, Revision.MAX_VALUE)
+                                        .map(Revision::new))
+                        .as(KeepMaster::new));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofTokens() {

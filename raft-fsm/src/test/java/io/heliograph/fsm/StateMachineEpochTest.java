@@ -54,11 +54,11 @@ class StateMachineEpochTest {
     void when_a_group_starts_from_a_snapshot_then_it_counts_as_restored_until_an_epoch_begins() {
         m.register("orders", "db1:3306");
         Machine next = new Machine();
-        next.machine.restore(m.machine.snapshotOfNextEpoch(9));
+        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, List.of()));
 
         assertThat(next.machine.state().epoch()).isEqualTo(2);
         assertThat(next.machine.state().isRestored()).isTrue();
-        assertThat(next.revisionOf("mysql/master/orders")).isEqualTo(Revision.of(2, 1));
+        assertThat(next.revisionOf("mysql/master/orders")).isEqualTo(Revision.of(1, 1));
         Machine follower = new Machine();
         follower.machine.restore(next.machine.snapshot());
         assertThat(follower.machine.state().isRestored()).as("on every node").isTrue();
@@ -79,12 +79,12 @@ class StateMachineEpochTest {
         assertThat(m.machine.state().group()).isEqualTo(7);
 
         Machine next = new Machine();
-        next.machine.restore(m.machine.snapshotOfNextEpoch(9));
+        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, List.of()));
         next.applyAt(4, new BeginGroup(4, 10));
         assertThat(next.machine.state().group()).isEqualTo(9);
         assertThat(next.machine.state().epoch()).isEqualTo(4);
         assertThat(next.machine.state().isRestored()).isFalse();
-        assertThat(next.revisionOf("mysql/master/orders")).isEqualTo(Revision.of(3, 3));
+        assertThat(next.revisionOf("mysql/master/orders")).isEqualTo(Revision.of(1, 2));
     }
 
     @Test

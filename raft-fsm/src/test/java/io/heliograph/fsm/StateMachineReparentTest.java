@@ -345,7 +345,7 @@ class StateMachineReparentTest {
         setAcks(ACKS);
         runUntil(Kind.MANUAL_FAILOVER, Phase.PROMOTING);
 
-        m.machine.restore(m.machine.snapshotOfNextEpoch(7));
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(reparent()).isNull();
         assertThat(cluster().acks()).isEqualTo(AckState.NONE);
@@ -357,7 +357,7 @@ class StateMachineReparentTest {
 
     @Test
     void when_a_restored_group_has_no_automatic_failover_then_it_is_not_paused() {
-        m.machine.restore(m.machine.snapshotOfNextEpoch(7));
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(m.machine.state().pausedUntil()).isZero();
     }

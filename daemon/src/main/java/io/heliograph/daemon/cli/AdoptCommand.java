@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
         description = {
             "Adopt stores that hold newer revisions of an earlier group.",
             "Raises the epoch of this group above theirs, and rewrites all keys.",
+            "After a restore, this also overwrites masters that are newer than the snapshot.",
             "Also takes ownership of this node's stores that belong to another group."
         },
         footer = "heliograph adopt --dry-run")
@@ -141,7 +142,8 @@ final class AdoptCommand extends ClientCommand {
             boolean isToAdopt = row.node.isEmpty() && row.isForeign(group);
             if (isToAdopt || !row.isForeign(group)) {
                 highest = Math.max(highest, row.epoch);
-                isTooLow |= row.epoch > epoch || row.isFenced || (isToAdopt && row.epoch == epoch);
+                // a restored group still has revisions of earlier epochs
+                isTooLow |= row.epoch > epoch || row.isFenced || (isToAdopt && row.epoch > 0);
             }
         }
         return isTooLow ? Math.max(highest, epoch) + 1 : 0;

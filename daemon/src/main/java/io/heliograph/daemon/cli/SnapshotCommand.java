@@ -1,12 +1,15 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.delivery.NewerMaster;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
@@ -15,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -159,6 +163,11 @@ final class SnapshotCommand {
                 description = "Restore even if a majority of the other nodes is running. Their writes are lost.")
         boolean allowSplitBrain;
 
+        @Option(
+                names = "--overwrite-newer-masters",
+                description = "Publish the masters of the snapshot even where a store has newer ones.")
+        boolean overwrite;
+
         @Override
         public Integer call() throws ConfigurationException, StartupException {
             Configuration configuration = config.load();
@@ -167,9 +176,10 @@ final class SnapshotCommand {
                         + group + "'; nothing was changed");
             }
             Path file = origin.file;
+            Recovery.Options options = new Recovery.Options(allowSplitBrain, overwrite);
             Recovery.Report report = file == null
-                    ? Recovery.fromSurvivor(configuration, allowSplitBrain)
-                    : Recovery.fromFile(configuration, file, allowSplitBrain);
+                    ? Recovery.fromSurvivor(configuration, options)
+                    : Recovery.fromFile(configuration, file, options);
             print(configuration.node().id(), report);
             if (file != null) {
                 console().printNote("tokens that were revoked after the snapshot are valid again: revoke them again");
@@ -186,12 +196,43 @@ final class SnapshotCommand {
                     .put("index", report.index())
                     .put("before", report.before())
                     .put("paused", report.isPaused());
+            Table table = new Table(List.of("CLUSTER", "SNAPSHOT", "STORE", "NEWER", "RESULT"));
+            ArrayNode newer = shown.putArray("newer");
+            for (NewerMaster each : report.newer()) {
+                String known =
+                        each.known() == null ? "" : each.known().address().toString();
+                String result = report.open().contains(each) ? "undecided" : "kept";
+                if (overwrite) {
+                    result = known.isEmpty() ? "unmanaged" : "overwritten";
+                }
+                table.row(each.alias(), known.isEmpty() ? "-" : known, each.store(), each.text(), result);
+                newer.addObject()
+                        .put("cluster", each.alias())
+                        .put("snapshot", known)
+                        .put("store", each.store())
+                        .put("newer", each.text())
+                        .put("result", result);
+            }
+            report.unreadable()
+                    .forEach((store, error) -> console().printNote("cannot read store " + store + ": " + error));
             if (printedAsJson(shown)) {
                 return;
             }
             printLine("node " + node + " is the only member of a new group, epoch " + report.epoch());
             printLine("restored " + report.clusters() + " clusters and " + report.keys() + " keys, as of index "
                     + report.index());
+            if (!report.newer().isEmpty()) {
+                printLine("these clusters are newer in a store than in the snapshot:");
+                print(table);
+            }
+            if (!report.open().isEmpty()) {
+                printLine(
+                        "the stores keep what is undecided; after the start, heliograph status shows the command for each");
+            }
+            printLine(
+                    overwrite
+                            ? "the masters of the snapshot will overwrite those in the stores of all nodes"
+                            : "stores that are down, and those of other nodes, keep newer masters too; the group takes them over when it can read them");
             if (report.isPaused()) {
                 printLine(
                         "automatic failover is paused, and no switchover or failover is resumed, because masters may have changed since; check them with heliograph cluster list, then run heliograph resume");

@@ -3,7 +3,7 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files or name resolution, or with its notifications. The node works, but its next start, the next failover or the
+ * A problem that a node finds in its own files, stores or name resolution, or with its notifications. The node works, but its next start, the next failover or the
  * next alert can fail.
  *
  * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
@@ -13,6 +13,8 @@ public record NodeWarning(Kind kind, String reason, String command) {
 
     /** Kinds of warnings. */
     public enum Kind {
+        /** A store is newer than the restored snapshot, and the group cannot take its master over. */
+        RESTORE_CONFLICT,
         CERTIFICATE_EXPIRED,
         CONFIGURATION_INVALID,
         CERTIFICATE_EXPIRES,

@@ -371,6 +371,10 @@ public final class Delivery implements AutoCloseable {
         return roots;
     }
 
+    Collection<DeliveryWorker> workers() {
+        return workers.values();
+    }
+
     Owner owner() {
         return owner.get();
     }

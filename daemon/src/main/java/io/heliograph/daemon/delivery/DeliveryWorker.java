@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,8 +57,12 @@ final class DeliveryWorker {
     /** Between two steps of a worker that leaves the store to its other writer. */
     private static final Duration YIELDING_PAUSE = Duration.ofMillis(500);
 
-    /** A write set and the state of its head. */
-    private record Write(HeadState head, WriteSet set) {}
+    /**
+     * A write set and the state of its head.
+     *
+     * @param inherited see {@link DesiredState#inherited(String)}; null for none
+     */
+    private record Write(HeadState head, WriteSet set, @Nullable Revision inherited) {}
 
     private final StoreWithLayout store;
     private final Supplier<Owner> owner;
@@ -302,9 +307,10 @@ final class DeliveryWorker {
         List<Write> batch = new ArrayList<>();
         DesiredState now = desiredState();
         for (HeadState head : poison.choose(backlog.next(BATCH))) {
+            Revision inherited = now.inherited(head.name).orElse(null);
             Optional<WriteSet> set = now.get(head.name);
             if (set.isPresent() && !head.holds(set.get().revision())) {
-                batch.add(new Write(head, set.get()));
+                batch.add(new Write(head, set.get(), inherited));
                 continue;
             }
             if (set.isPresent()) {
@@ -335,7 +341,16 @@ final class DeliveryWorker {
         try {
             // Read after the batch was chosen, so that no write set has a later epoch than the owner
             store.adapter().writeAs(owner.get());
-            return store.write(sets, batch.get(0).head.needsRepair);
+            Map<String, StoreResult> held = holdBack(batch);
+            Iterator<StoreResult> others = store.write(
+                            sets.stream()
+                                    .filter(set -> !held.containsKey(set.head()))
+                                    .toList(),
+                            batch.get(0).head.needsRepair)
+                    .iterator();
+            return sets.stream()
+                    .map(set -> held.containsKey(set.head()) ? held.get(set.head()) : others.next())
+                    .toList();
         } catch (RuntimeException | LinkageError | StackOverflowError e) {
             if (!health.isRetired()) {
                 LOG.error("Unexpected error in the adapter of store {}; retrying", store.name(), e);
@@ -343,6 +358,35 @@ final class DeliveryWorker {
             StoreResult result = new Indeterminate("unexpected: " + e);
             return sets.stream().map(set -> result).toList();
         }
+    }
+
+    /**
+     * Protects masters that are newer than a restored snapshot. A submit or a blank gives an inherited master a revision that would pass every
+     * fence, so it is first written with its inherited revision. A crash after that write leaves a store that is merely behind.
+     *
+     * @return by head, the results of the write sets that must not be written with their own revision
+     */
+    private Map<String, StoreResult> holdBack(List<Write> batch) {
+        List<Write> renewed = batch.stream()
+                .filter(write -> write.inherited != null && write.set.revision().isNewerThan(write.inherited))
+                .toList();
+        Iterator<StoreResult> results = store.write(
+                        renewed.stream()
+                                .map(write -> write.set.withRevision(Objects.requireNonNull(write.inherited)))
+                                .toList(),
+                        false)
+                .iterator();
+        Map<String, StoreResult> held = new HashMap<>();
+        for (Write write : renewed) {
+            StoreResult result = results.next();
+            boolean passes = result instanceof Fenced fenced
+                    ? fenced.by().epoch() >= write.set.revision().epoch()
+                    : result instanceof Delivered || result instanceof AlreadyCurrent;
+            if (!passes) {
+                held.put(write.head.name, result);
+            }
+        }
+        return held;
     }
 
     /** Evaluates the results; returns how long to wait before the next step. */
@@ -446,7 +490,8 @@ final class DeliveryWorker {
     private void park(Write write, Duration pause) {
         backlog.park(write.head, pause);
         Optional<WriteSet> now = desiredState().get(write.head.name);
-        if (now.isPresent() && now.get().revision().isNewerThan(write.set.revision())) {
+        if (now.filter(set -> set.revision().isNewerThan(write.set.revision())).isPresent()
+                || !desiredState().inherited(write.head.name).equals(Optional.ofNullable(write.inherited))) {
             backlog.add(List.of(write.head.name));
         }
     }
@@ -470,6 +515,15 @@ final class DeliveryWorker {
     /** The newest revision that fences a write of this group; none if the store is not fenced. */
     Revision fencedBy() {
         return health.fencedBy();
+    }
+
+    /** The revision that fences a write of this head; none if it is not fenced. */
+    Revision fencedBy(String name) {
+        return Optional.ofNullable(heads.get(name)).map(head -> head.fencedBy).orElse(Revision.NONE);
+    }
+
+    boolean isDown() {
+        return health.isDown();
     }
 
     /** Heads whose newest write set the store is not known to hold, up to {@code limit}. */

@@ -2,6 +2,7 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.command.Command;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreException;
@@ -9,6 +10,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,19 +57,40 @@ record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
     private Set<String> candidates() throws StoreException {
         Set<String> heads = new TreeSet<>();
         store.desired().get().all().stream().filter(KeyLayout::publishesMaster).forEach(set -> heads.add(set.head()));
-        String root = store.layout().roots(prefix).iterator().next();
-        int depth = root.isEmpty() ? 0 : root.split("/", -1).length;
         try {
-            store.adapter().read(root).stream()
-                    .filter(entry -> !entry.revision().equals(Revision.NONE))
-                    .flatMap(entry ->
-                            Stream.of(entry.key().split("/", -1)).skip(depth).limit(1))
-                    .filter(StoredMasters::isAlias)
-                    .forEach(alias -> heads.add(prefix + "/" + alias));
+            heads.addAll(heads(store.adapter().read(root())));
         } catch (ReadLimitExceededException e) {
             LOG.warn("Store {}: blanking only the clusters of the last snapshot: {}", store.name(), e.getMessage());
         }
         return heads;
+    }
+
+    private String root() {
+        return store.layout().roots(prefix).iterator().next();
+    }
+
+    /** Heads, in the classic layout, of the clusters that these keys of the store may belong to. */
+    List<String> heads(Collection<StoredEntry> entries) {
+        String root = root();
+        int depth = root.isEmpty() ? 0 : root.split("/", -1).length;
+        return entries.stream()
+                .filter(entry -> !entry.revision().equals(Revision.NONE) && DesiredState.isBelow(entry.key(), root))
+                .flatMap(entry ->
+                        Stream.of(entry.key().split("/", -1)).skip(depth).limit(1))
+                .filter(StoredMasters::isAlias)
+                .map(alias -> prefix + "/" + alias)
+                .toList();
+    }
+
+    /** The revision of a master among these keys of the store; none if the head is missing or a plain entry. */
+    Revision revision(String head, Map<String, StoredEntry> stored) {
+        // a plain entry has one key, so that its revision differs from that of the next key
+        List<Revision> revisions = keys(head).stream()
+                .limit(store.layout().isClassic() ? 2 : 1)
+                .map(key -> stored.containsKey(key) ? stored.get(key).revision() : Revision.NONE)
+                .distinct()
+                .toList();
+        return revisions.size() == 1 ? revisions.get(0) : Revision.NONE;
     }
 
     private static boolean isAlias(String segment) {
@@ -86,17 +109,13 @@ record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
         store.adapter().readKeys(all).forEach(entry -> stored.put(entry.key(), entry));
         List<WriteSet> blanks = new ArrayList<>();
         for (String head : heads) {
-            // a plain entry has one key, so that its revision differs from that of the next key
-            List<Revision> revisions = keys(head).stream()
-                    .limit(store.layout().isClassic() ? 2 : 1)
-                    .map(key -> stored.containsKey(key) ? stored.get(key).revision() : Revision.NONE)
-                    .distinct()
-                    .toList();
-            Revision found = revisions.size() == 1 ? revisions.get(0) : Revision.NONE;
-            Revision known =
-                    store.desired().get().get(head).map(WriteSet::revision).orElse(Revision.NONE);
+            Revision found = revision(head, stored);
+            DesiredState desired = store.desired().get();
+            Revision known = desired.inherited(head)
+                    .or(() -> desired.get(head).map(WriteSet::revision))
+                    .orElse(Revision.NONE);
             boolean isNewer = found.isNewerThan(known) && found.epoch() >= epoch;
-            if (isNewer || store.desired().get().isOfCluster(head)) {
+            if (isNewer || desired.isOfCluster(head)) {
                 store.arranged(KeyLayout.blank(head, isNewer ? found : known))
                         .filter(set -> set.entries().stream()
                                 .anyMatch(entry -> stored.containsKey(entry.key())
@@ -107,7 +126,8 @@ record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
         return blanks;
     }
 
-    private List<String> keys(String head) {
+    /** The keys of a master in the layout of the store. */
+    List<String> keys(String head) {
         return store.arranged(KeyLayout.blank(head, Revision.of(0, 1)))
                 .map(WriteSet::keys)
                 .orElse(List.of());

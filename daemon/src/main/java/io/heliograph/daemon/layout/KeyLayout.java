@@ -9,6 +9,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,6 +17,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +37,7 @@ public final class KeyLayout {
     public static final int MAX_KEYS = 32;
 
     private static final Map<String, String> CLASSIC_KEYS = classicKeys();
+    private static final Pattern JSON_MASTER = Pattern.compile("\\{\"master\":\"([^\"]*)\"");
 
     private record Line(KeyTemplate key, ValueTemplate value) {}
 
@@ -58,12 +63,15 @@ public final class KeyLayout {
         if (keys.isEmpty() && json.isEmpty()) {
             return CLASSIC;
         }
-        List<Line> lines = new ArrayList<>();
-        keys.orElse(CLASSIC_KEYS)
-                .forEach((key, value) -> lines.add(new Line(new KeyTemplate(key), new ValueTemplate(value))));
-        KeyLayout layout = new KeyLayout(lines, json.map(KeyTemplate::new), prefix, null);
+        KeyLayout layout = new KeyLayout(lines(keys.orElse(CLASSIC_KEYS)), json.map(KeyTemplate::new), prefix, null);
         layout.check();
         return layout;
+    }
+
+    private static List<Line> lines(Map<String, String> keys) {
+        return keys.entrySet().stream()
+                .map(each -> new Line(new KeyTemplate(each.getKey()), new ValueTemplate(each.getValue())))
+                .toList();
     }
 
     /**
@@ -204,6 +212,23 @@ public final class KeyLayout {
             object.put("time", Instant.ofEpochMilli(set.decidedAt()).toString());
         }
         return object.toString();
+    }
+
+    /**
+     * The inverse of {@link #arrange}.
+     *
+     * @param stored returns the value of a key in the store, empty if the key is missing
+     */
+    public StoredMaster read(String masterPrefix, String alias, Function<String, String> stored) {
+        Map<String, String> values = new HashMap<>();
+        json.map(key -> JSON_MASTER.matcher(stored.apply(key.key(masterPrefix, alias))))
+                .filter(Matcher::lookingAt)
+                .ifPresent(found -> values.put("master", found.group(1)));
+        for (Line line : isClassic() ? lines(CLASSIC_KEYS) : lines) {
+            values.putAll(line.value().parse(stored.apply(line.key().key(masterPrefix, alias))));
+        }
+        values.remove("alias");
+        return new StoredMaster(values);
     }
 
     @Override

@@ -2,10 +2,14 @@ package io.heliograph.daemon.layout;
 
 import io.heliograph.command.Master;
 import io.heliograph.kv.Limits;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Value with placeholders: {@code {alias}}, {@code {master}} ({@code host:port}, with brackets around a literal IPv6
@@ -39,7 +43,22 @@ record ValueTemplate(String text) {
                 .replaceAll(found -> Matcher.quoteReplacement(valueOf(found.group(1), alias, master)));
     }
 
-    private static String valueOf(String name, String alias, Master master) {
+    /** The inverse of {@link #value}: the values by placeholder; none if the value does not match, or is ambiguous. */
+    Map<String, String> parse(String value) {
+        List<String> names =
+                PLACEHOLDER.matcher(text).results().map(found -> found.group(1)).toList();
+        Matcher parts = Pattern.compile(Stream.of(PLACEHOLDER.split(text, -1))
+                        .map(Pattern::quote)
+                        .collect(Collectors.joining("(.*)")))
+                .matcher(value);
+        Map<String, String> values = new HashMap<>();
+        if (!text.contains("}{") && value.length() <= MAX_LENGTH && parts.matches()) {
+            names.forEach(name -> values.put(name, parts.group(names.indexOf(name) + 1)));
+        }
+        return values;
+    }
+
+    static String valueOf(String name, String alias, Master master) {
         return switch (name) {
             case "alias" -> alias;
             case "master" -> master.address().toString();

@@ -202,6 +202,7 @@ public final class Metrics implements DeliveryMetrics {
         for (NodeWarning.Kind kind : NodeWarning.Kind.values()) {
             Gauge.builder("heliograph.node.warning", () -> warnings.get().stream()
                             .filter(warning -> warning.kind() == kind)
+                            .limit(1)
                             .count())
                     .description("1 while this node has the warning, which heliograph status shows")
                     .tags("condition", kind.text())

@@ -1,10 +1,18 @@
 package io.heliograph.daemon.node;
 
+import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.NewerMaster;
+import io.heliograph.daemon.delivery.NewerMasters;
+import io.heliograph.daemon.metrics.Metrics;
+import io.heliograph.daemon.stores.StoreManager;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.SnapshotException;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
+import io.heliograph.kv.Owner;
+import io.heliograph.kv.Revision;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
@@ -15,12 +23,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Bootstraps a new group with the state of an old one that lost its majority permanently ({@code heliograph snapshot
  * restore}).
  *
- * <p>The new group has a higher epoch: its revisions are newer than all revisions of the old group. Nodes of the old
+ * <p>The new group has a higher epoch: its own writes are newer than all revisions of the old group. It starts with those
+ * masters of this node's stores that are newer than the snapshot; the stores are only read. Nodes of the old
  * group that return detect that they are superseded.
  *
  * <p>Nothing is deleted. The new log is completely written and fsynced as {@code raft.new} before the directories are
@@ -37,8 +47,28 @@ public final class Recovery {
      * @param keys number of keys
      * @param before directory that keeps the old log, empty without one
      * @param isPaused whether automatic failover is paused until the operator resumes it
+     * @param newer the clusters that differ in a store, and are newer there than in the snapshot
+     * @param open those of them that the new group could not take over
+     * @param unreadable the error, by store
      */
-    public record Report(long index, long epoch, int clusters, int keys, String before, boolean isPaused) {}
+    public record Report(
+            long index,
+            long epoch,
+            int clusters,
+            int keys,
+            String before,
+            boolean isPaused,
+            List<NewerMaster> newer,
+            List<NewerMaster> open,
+            Map<String, String> unreadable) {}
+
+    /**
+     * What the operator has allowed.
+     *
+     * @param allowSplit to restore even though a majority of the other nodes is running, which splits the group
+     * @param overwrite to overwrite masters that are newer in a store
+     */
+    public record Options(boolean allowSplit, boolean overwrite) {}
 
     /**
      * Content of a saved snapshot.
@@ -73,24 +103,22 @@ public final class Recovery {
     /**
      * Restores from this node's own data directory. The server must be stopped.
      *
-     * @param allowSplit whether to restore even though a majority of the other nodes is running, which splits the group
      * @throws StartupException if it fails; nothing has changed then
      */
-    public static Report fromSurvivor(Configuration configuration, boolean allowSplit) throws StartupException {
+    public static Report fromSurvivor(Configuration configuration, Options options) throws StartupException {
         Recovery recovery = new Recovery(configuration);
         return recovery.run(
-                allowSplit, raft -> OfflineRaftDirectory.read(raft, new StateMachineAdapter(recovery.machine)));
+                options, raft -> OfflineRaftDirectory.read(raft, new StateMachineAdapter(recovery.machine)));
     }
 
     /**
      * Restores from a saved snapshot. The node must be new, or never have been a member.
      *
-     * @param allowSplit whether to restore even though a majority of the other nodes is running, which splits the group
      * @throws StartupException if it fails; nothing has changed then
      */
-    public static Report fromFile(Configuration configuration, Path file, boolean allowSplit) throws StartupException {
+    public static Report fromFile(Configuration configuration, Path file, Options options) throws StartupException {
         Recovery recovery = new Recovery(configuration);
-        return recovery.run(allowSplit, raft -> {
+        return recovery.run(options, raft -> {
             if (OfflineRaftDirectory.wasMember(raft)) {
                 throw new IOException(raft + " holds a log of its own; move "
                         + configuration.node().dataDir() + " away first, or restore from that log (--survivor)");
@@ -130,7 +158,7 @@ public final class Recovery {
         LogState read(Path raft) throws IOException, CorruptLogException;
     }
 
-    private Report run(boolean allowSplit, StateSource source) throws StartupException {
+    private Report run(Options options, StateSource source) throws StartupException {
         String id = configuration.node().id();
         Path dataDir = configuration.node().dataDir();
         try (DataDirectory directory = DataDirectory.open(dataDir, configuration.group(), id)) {
@@ -144,7 +172,7 @@ public final class Recovery {
                                         ? "it is complete: rename it to " + raft + " and start the server"
                                         : "delete it and try again"));
             }
-            List<String> others = allowSplit
+            List<String> others = options.allowSplit()
                     ? List.of()
                     : OfflineRaftDirectory.workingMajority(Bootstrap.settings(configuration, directory));
             if (!others.isEmpty()) {
@@ -155,18 +183,53 @@ public final class Recovery {
             LogState read = source.read(raft);
             LogState found = read.group() == 0 ? read.of(machine.state().group()) : read;
             long number = OfflineRaftDirectory.newNumber();
-            byte[] state = machine.snapshotOfNextEpoch(number);
-            long epoch = machine.state().epoch() + 1;
+            NewerMasters.Survey survey = survey(number);
+            String prefix = configuration.kv().masterPrefix();
+            // leaves room for the first write, which takes another epoch
+            long storesEpoch = Math.min(survey.epoch(), Revision.MAX_EPOCH - 3);
+            byte[] state = machine.snapshotOfNextEpoch(
+                    number,
+                    storesEpoch,
+                    options.overwrite()
+                            ? List.of(new RaiseEpoch(Math.max(machine.state().epoch(), storesEpoch) + 2))
+                            : survey.masters().stream()
+                                    .flatMap(each -> each.command(prefix, System.currentTimeMillis()).stream())
+                                    .toList());
             OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
             String before = replace(dataDir, raft, created);
             machine.restore(state);
             ReplicatedState now = machine.state();
-            boolean isPaused = now.pausedUntil() == ReplicatedState.INDEFINITELY;
-            return new Report(found.index(), epoch, now.clusters().all().size(), keys(now), before, isPaused);
+            List<NewerMaster> newer =
+                    survey.masters().stream().filter(each -> !each.isSame()).toList();
+            return new Report(
+                    found.index(),
+                    now.epoch(),
+                    now.clusters().all().size(),
+                    keys(now),
+                    before,
+                    now.pausedUntil() == ReplicatedState.INDEFINITELY,
+                    newer,
+                    newer.stream()
+                            .filter(each -> now.desired().isOutdatedBy(prefix + "/" + each.alias(), each.revision()))
+                            .toList(),
+                    survey.unreadable());
         } catch (CorruptLogException e) {
             throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
         } catch (IOException | SnapshotException | IllegalStateException e) {
             throw new StartupException(1, "cannot create the new group: " + e.getMessage(), e);
+        }
+    }
+
+    /** Compares this node's stores with the state of the new group. The internal store is never newer than the node's log. */
+    private NewerMasters.Survey survey(long number) throws IOException {
+        StateMachine next = new StateMachine(configuration.group(), new StateListener() {});
+        next.restore(machine.snapshotOfNextEpoch(number, 0, List.of()));
+        Owner owner = new Owner(configuration.group());
+        try (Delivery delivery = new Delivery(next.state()::desired, () -> owner, new Metrics());
+                StoreManager stores = new StoreManager(delivery, owner)) {
+            stores.apply(configuration.stores());
+            stores.awaitDatacenters();
+            return new NewerMasters(delivery, next::state, configuration.kv().masterPrefix()).survey();
         }
     }
 

@@ -14,8 +14,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +45,7 @@ final class DatacenterDiscovery implements AutoCloseable {
     private final Consumer<String> remove;
     private final Set<String> known = new HashSet<>();
     private final Thread thread;
+    private final CompletableFuture<@Nullable Void> firstAttempt = new CompletableFuture<>();
     private volatile String problem = "no response yet";
 
     /**
@@ -67,9 +70,14 @@ final class DatacenterDiscovery implements AutoCloseable {
         thread.start();
     }
 
+    void awaitFirstAttempt() {
+        firstAttempt.join();
+    }
+
     private void run() {
         while (!Thread.currentThread().isInterrupted()) {
             discover();
+            firstAttempt.complete(null);
             try {
                 Thread.sleep((known.isEmpty() ? INITIAL_INTERVAL : INTERVAL).toMillis());
             } catch (InterruptedException e) {

@@ -153,6 +153,14 @@ public final class StoreManager implements AutoCloseable {
         return changes;
     }
 
+    /** Waits until each store with {@code datacenters: all} has asked its agent once; at most the store's timeout. */
+    public synchronized void awaitDatacenters() {
+        open.values().stream()
+                .map(each -> each.discovery)
+                .filter(Objects::nonNull)
+                .forEach(DatacenterDiscovery::awaitFirstAttempt);
+    }
+
     /** Stops the discovery of datacenters. {@link Delivery#close} closes the stores. */
     @Override
     public synchronized void close() {

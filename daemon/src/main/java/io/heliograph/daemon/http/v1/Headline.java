@@ -69,6 +69,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     private enum Kind {
         NO_MASTER("has no working master", "have no working master"),
         NO_LEADER("has no leader", "have no leader"),
+        RESTORE_CONFLICT("needs a decision", "need a decision"),
         FENCED("gets no new masters", "get no new masters"),
         DIVIDED("is in another group", "are in different groups"),
         OUTDATED("may lead applications to old masters", "may lead applications to old masters"),
@@ -140,7 +141,8 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                         problem -> List.of(problem.severity, problem.kind), LinkedHashMap::new, Collectors.toList()))
                 .values()
                 .stream()
-                .map(same -> same.get(0).about(same.stream().map(Problem::name).toList()))
+                .map(same -> same.get(0)
+                        .about(same.stream().map(Problem::name).distinct().toList()))
                 .toList();
         return new Headline(
                 summary.get(0),
@@ -234,6 +236,10 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     .forEach(store -> add(id + "/" + store.path("name").asText(), store, problems));
         }
         node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));
+        if (problems.stream().anyMatch(each -> each.kind == Kind.RESTORE_CONFLICT && each.name.startsWith(id + "/"))) {
+            // the advice for a fenced store would overwrite the newer master
+            problems.removeIf(each -> each.kind == Kind.FENCED && each.name.startsWith(id + "/"));
+        }
     }
 
     /** The first word of a condition is its subject, as in {@code dc1/certificate}. A newer node can have unknown conditions. */
@@ -245,7 +251,9 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 .orElse(Kind.FAULTY);
         return new Problem(
                 kind,
-                kind == Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING,
+                kind == Kind.CERTIFICATE_EXPIRED || kind == Kind.RESTORE_CONFLICT
+                        ? Severity.CRITICAL
+                        : Severity.WARNING,
                 id + "/" + condition.split("-", 2)[0],
                 warning.path("reason").asText(),
                 warning.path("command").asText());

@@ -1054,7 +1054,7 @@ components:
           items:
             type: object
             properties:
-              condition: { enum: [certificate-expired, certificate-expires, configuration-invalid, configuration-changed, dns-mismatch, notifications-failing] }
+              condition: { enum: [restore-conflict, certificate-expired, certificate-expires, configuration-invalid, configuration-changed, dns-mismatch, notifications-failing] }
               reason: { type: string }
               command: { type: string }
             required: [condition, reason, command]

@@ -195,7 +195,7 @@ final class SimLog {
 
     /** What {@code snapshot restore} would make of the current state. */
     byte[] backup() {
-        return machine.snapshotOfNextEpoch(2);
+        return machine.snapshotOfNextEpoch(2, 0, List.of());
     }
 
     /** Replaces the group by one that is restored from a {@link #backup}. */

@@ -197,7 +197,7 @@ class AbortApiTest {
     void when_the_group_was_restored_then_the_status_says_how_the_pause_ends() {
         node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
 
-        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7));
+        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(node.client.get("/v1/status").json().at("/pauses/0").asText())
                 .endsWith("paused since the group was restored; end the pause with heliograph resume");

@@ -231,10 +231,10 @@ class HeadlineTest {
                 .put("reason", "why")
                 .put("command", "cure");
 
-        assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|token|notifications) .*");
+        assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|restore|token|notifications) .*");
         assertThat(worst().advice()).isEqualTo("why. Run: cure");
         assertThat(worst().severity())
-                .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED ? Severity.CRITICAL : Severity.WARNING);
+                .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED || kind == NodeWarning.Kind.RESTORE_CONFLICT ? Severity.CRITICAL : Severity.WARNING);
         assertThat(Headline.ofNodes(nodes).values())
                 .extracting(Problems.Problem::condition)
                 .containsExactly(kind.text());

@@ -203,6 +203,7 @@ class MembersIT {
                     .path("standing")
                     .asText()
                     .equals("superseded"));
+            assertThat(lost.get(1).log()).doesNotContain("each has writes");
             lost.get(1).terminate();
             lost.get(1).wipeData();
             lost.get(1).start();

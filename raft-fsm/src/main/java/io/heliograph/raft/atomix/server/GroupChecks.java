@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -64,6 +65,7 @@ public final class GroupChecks {
     private volatile Set<String> foreign = Set.of();
 
     private @Nullable Scheduled timer;
+    private boolean hasLeft;
     private int intervals;
     /** Number of consecutive intervals in which this leader could not reach every member. */
     private int unreachedIntervals;
@@ -100,11 +102,16 @@ public final class GroupChecks {
                 .thenAcceptAsync(others -> node.knowCommitted(committedBy(others)), thread);
     }
 
-    private void leave(State why) {
-        if (timer != null) {
-            timer.cancel();
-        }
-        leave.accept(why);
+    private CompletableFuture<?> leaveIf(CompletableFuture<Boolean> condition, State why) {
+        return condition.thenAcceptAsync(
+                holds -> {
+                    if (holds) {
+                        hasLeft = true;
+                        Objects.requireNonNull(timer).cancel();
+                        leave.accept(why);
+                    }
+                },
+                thread);
     }
 
     /** Includes the version: the digest may cover different data in other versions, so those are not compared. */
@@ -181,8 +188,12 @@ public final class GroupChecks {
         LogPosition committed = committedBy(members);
         node.knowCommitted(committed);
         boolean isReplaceable = isReplaceable(others);
-        (isAlone ? others : members).forEach((id, other) -> checkMembership(other, committed, isReplaceable));
-        recordOtherGroups(others);
+        // report other groups only when it is known that this node stays in its own
+        CompletableFuture.allOf((isAlone ? others : members)
+                        .values().stream()
+                                .map(other -> checkMembership(other, committed, isReplaceable))
+                                .toArray(CompletableFuture<?>[]::new))
+                .thenRunAsync(() -> recordOtherGroups(hasLeft ? Map.of() : others), thread);
     }
 
     /** The newest entry that other members of this group have committed. */
@@ -212,30 +223,15 @@ public final class GroupChecks {
     /**
      * @param committed the newest entry that members of this group have committed
      */
-    private void checkMembership(NodeIdentity other, LogPosition committed, boolean isReplaceable) {
-        if (other.group().incarnation() > identity.group().incarnation()) {
-            if (!isReplaceable) {
-                return;
-            }
-            node.leaveIfSuperseded(other.group(), committed, barrier)
-                    .thenAcceptAsync(
-                            hasLeft -> {
-                                if (hasLeft) {
-                                    leave(State.SUPERSEDED);
-                                }
-                            },
-                            thread);
-        } else if (other.group().equals(identity.group())) {
-            node.reported(other.members());
-            node.isRemovedFrom(other)
-                    .thenAcceptAsync(
-                            isRemoved -> {
-                                if (isRemoved) {
-                                    leave(State.REMOVED);
-                                }
-                            },
-                            thread);
+    private CompletableFuture<?> checkMembership(NodeIdentity other, LogPosition committed, boolean isReplaceable) {
+        if (other.group().incarnation() > identity.group().incarnation() && isReplaceable) {
+            return leaveIf(node.leaveIfSuperseded(other.group(), committed, barrier), State.SUPERSEDED);
         }
+        if (other.group().equals(identity.group())) {
+            node.reported(other.members());
+            return leaveIf(node.isRemovedFrom(other), State.REMOVED);
+        }
+        return CompletableFuture.completedFuture(null);
     }
 
     private void recordOtherGroups(Map<String, NodeIdentity> others) {

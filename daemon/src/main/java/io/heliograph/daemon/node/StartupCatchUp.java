@@ -14,6 +14,8 @@ public final class StartupCatchUp implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StartupCatchUp.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private static final int MAX_TIMEOUTS = 8;
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final Thread thread;
@@ -29,8 +31,14 @@ public final class StartupCatchUp implements AutoCloseable {
 
     private static void run(ReplicatedLog log, Runnable task) {
         try {
-            while (!isCaughtUp(log)) {
+            int timeouts = 1;
+            long began = System.nanoTime();
+            while (!isCaughtUp(log, TIMEOUT.multipliedBy(timeouts))) {
+                // a barrier that timed out may be waiting for a slow disk
+                boolean hasTimedOut = System.nanoTime() - began >= TIMEOUT.toNanos();
+                timeouts = hasTimedOut ? Math.min(2 * timeouts, MAX_TIMEOUTS) : timeouts;
                 Thread.sleep(PAUSE.toMillis());
+                began = System.nanoTime();
             }
             task.run();
         } catch (InterruptedException e) {
@@ -38,9 +46,9 @@ public final class StartupCatchUp implements AutoCloseable {
         }
     }
 
-    private static boolean isCaughtUp(ReplicatedLog log) throws InterruptedException {
+    private static boolean isCaughtUp(ReplicatedLog log, Duration timeout) throws InterruptedException {
         try {
-            log.barrier(TIMEOUT).get();
+            log.barrier(timeout).get();
             return true;
         } catch (ExecutionException e) {
             LOG.debug("Not caught up yet: {}", e.getMessage());

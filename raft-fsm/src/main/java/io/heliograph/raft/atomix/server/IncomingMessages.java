@@ -46,6 +46,7 @@ final class IncomingMessages {
     private record PartialSnapshot(long index, int nextPart, ByteArrayOutputStream bytes) {}
 
     private final GuardedRaftContext raft;
+    private final long electionTimeoutNanos;
     private final FailStop failStop;
     private final LogPosition joined;
     private final AppliedIndex applied;
@@ -77,14 +78,13 @@ final class IncomingMessages {
         this.applied = applied;
         this.leadsWithQuorum = leadsWithQuorum;
         this.install = install;
-        this.heardFromLeaderNanos =
-                System.nanoTime() - 2 * raft.getElectionTimeout().toNanos();
+        this.electionTimeoutNanos = raft.getElectionTimeout().toNanos();
+        this.heardFromLeaderNanos = System.nanoTime() - 2 * electionTimeoutNanos;
     }
 
     /** Whether a leader sent a message within the last {@code timeouts} election timeouts. */
     boolean hearsLeader(double timeouts) {
-        return System.nanoTime() - heardFromLeaderNanos
-                < timeouts * raft.getElectionTimeout().toNanos();
+        return System.nanoTime() - heardFromLeaderNanos < timeouts * electionTimeoutNanos;
     }
 
     /**
@@ -302,9 +302,14 @@ final class IncomingMessages {
         return granted;
     }
 
-    /** Rejects pre-votes while a leader is active (Ongaro's dissertation, sections 4.2.3 and 9.6). */
+    /**
+     * Rejects pre-votes while a leader is active (Ongaro's dissertation, sections 4.2.3 and 9.6), and during this node's own election. On slow
+     * disks, two nodes would otherwise depose each other in turn, each while the other one persists its vote.
+     */
     private boolean grantsPreVote(PollRequest request) {
-        return !hasLeader() && isUpToDate(request.lastLogIndex(), request.lastLogTerm());
+        return raft.getRole() != Role.CANDIDATE
+                && !hasLeader()
+                && isUpToDate(request.lastLogIndex(), request.lastLogTerm());
     }
 
     /** Whether a leader is active, or this node has just voted for one. */

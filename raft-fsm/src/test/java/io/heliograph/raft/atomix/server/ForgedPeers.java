@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -165,6 +166,15 @@ final class ForgedPeers implements AutoCloseable {
                     : 0;
             return mayRespond.thenApply(done -> new Response(request.term(), true, last).encode());
         });
+    }
+
+    /** Makes "b" accept everything, and respond to a request for its vote after this delay. Returns what "b" receives. */
+    List<RaftRequest> voteAfter(Duration delay) {
+        return receive(peer, request -> new CompletableFuture<byte[]>()
+                .completeOnTimeout(
+                        new Response(request.term(), true, 0).encode(),
+                        request.message() instanceof VoteRequest ? delay.toMillis() : 0,
+                        TimeUnit.MILLISECONDS));
     }
 
     /** Makes "b" accept heartbeats only. */

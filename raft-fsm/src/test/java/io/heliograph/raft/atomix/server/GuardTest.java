@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
+import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.InstallRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.protocol.RaftRequest;
@@ -119,6 +120,24 @@ class GuardTest {
                     .atMost(Group.PATIENCE)
                     .until(() -> peers.node().status().role() == RaftRole.FOLLOWER);
         }
+    }
+
+    @Test
+    void when_votes_take_longer_than_the_election_timeout_then_the_candidate_waits_longer_and_wins() throws Exception {
+        List<RaftRequest> received = peers.voteAfter(Duration.ofMillis(300));
+        peers.restart(Duration.ofMillis(100));
+
+        await().atMost(Group.PATIENCE).until(() -> received.stream().anyMatch(AppendRequest.class::isInstance));
+    }
+
+    @Test
+    void when_a_node_is_a_candidate_then_it_grants_no_pre_vote() {
+        peers.ignoreMessages();
+        assertThat(peers.preVote(0, "c", 0, 0)).isTrue();
+
+        peers.transferLeadership(1);
+
+        assertThat(peers.preVote(2, "c", 0, 0)).isFalse();
     }
 
     /** The library alone would depose the leader that it has just elected. */

@@ -56,7 +56,6 @@ import io.heliograph.fsm.StateMachine;
 import io.heliograph.kv.Owner;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CorruptLogException;
-import io.heliograph.raft.FailStop;
 import io.heliograph.raft.NotBootstrappedException;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
@@ -117,18 +116,9 @@ public final class Daemon implements AutoCloseable {
         OpenParts parts = new OpenParts();
         try {
             return start(configuration, file, loader, parts);
-        } catch (CorruptLogException e) {
+        } catch (StartupException | IOException | CorruptLogException | NotBootstrappedException | RuntimeException e) {
             parts.close();
-            throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
-        } catch (NotBootstrappedException e) {
-            parts.close();
-            throw new StartupException(FailStop.NOT_BOOTSTRAPPED, String.valueOf(e.getMessage()), e);
-        } catch (IOException e) {
-            parts.close();
-            throw new StartupException(1, String.valueOf(e.getMessage()), e);
-        } catch (StartupException | RuntimeException e) {
-            parts.close();
-            throw e;
+            throw StartupException.of(e, configuration.node().dataDir(), "");
         }
     }
 
@@ -217,7 +207,7 @@ public final class Daemon implements AutoCloseable {
 
         delivery.setQuorumCheck(
                 () -> log.status().lastContact(),
-                () -> log.barrier(EPOCH_TIMEOUT),
+                () -> log.barrier(configuration.http().requestTimeout()),
                 configuration.kv().masterPrefix());
         delivery.start();
         topology.start();

@@ -6,6 +6,8 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Deployment;
 import io.heliograph.daemon.config.Deployment.Node;
+import io.heliograph.daemon.node.DiskFailure;
+import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +28,9 @@ import picocli.CommandLine.Parameters;
 final class InitCommand extends CliCommand {
 
     private static final String INSTALL = "sudo install -o heliograph -g heliograph -m 0600 %s/* /etc/heliograph/";
+
+    /** A generous estimate of the disk space for the files of one node. */
+    private static final int BYTES_PER_NODE = 64 * 1024;
 
     @Option(
             names = "--group",
@@ -58,16 +63,18 @@ final class InitCommand extends CliCommand {
     List<String> nodes = List.of();
 
     @Override
-    public Integer call() {
+    public Integer call() throws StartupException {
         Path target = directory == null ? Path.of(group) : directory;
         Deployment deployment;
         List<Node> created;
         try {
             deployment = Deployment.of(group, nodes, dataDir);
+            DiskFailure.probe(target, (nodes.size() + 1) * BYTES_PER_NODE);
             created = deployment.write(target, renew);
         } catch (IllegalArgumentException | ConfigurationException e) {
             throw CliException.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
+            DiskFailure.throwIfCause(target, e);
             throw CliException.refused("cannot create the files in " + target + ": " + e);
         }
         List<String> ids = created.stream().map(Node::id).toList();

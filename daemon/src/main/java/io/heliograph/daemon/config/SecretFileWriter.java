@@ -1,7 +1,7 @@
 package io.heliograph.daemon.config;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -43,7 +43,8 @@ public final class SecretFileWriter {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         try {
             try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-                channel.write(ByteBuffer.wrap(content));
+                // a single write can be short on a full disk
+                Channels.newOutputStream(channel).write(content);
                 channel.force(true);
             }
             if (isThere) {

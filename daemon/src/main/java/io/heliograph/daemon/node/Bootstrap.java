@@ -2,7 +2,6 @@ package io.heliograph.daemon.node;
 
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.raft.CorruptLogException;
-import io.heliograph.raft.FailStop;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftSettings;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
@@ -44,10 +43,8 @@ public final class Bootstrap {
                 configuration.group(),
                 configuration.node().id())) {
             return OfflineRaftDirectory.bootstrap(settings(configuration, directory));
-        } catch (CorruptLogException e) {
-            throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
-        } catch (IOException e) {
-            throw new StartupException(1, "cannot create a group: " + e.getMessage(), e);
+        } catch (StartupException | IOException | CorruptLogException e) {
+            throw StartupException.of(e, configuration.node().dataDir(), "cannot create a group: ");
         }
     }
 }

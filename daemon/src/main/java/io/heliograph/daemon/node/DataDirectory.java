@@ -48,6 +48,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         FileChannel channel = lock(directory);
         try {
+            DiskFailure.probe(directory, DiskFailure.START_BYTES);
             if (Files.exists(identity)) {
                 checkOwner(identity, groupName, node);
             } else {

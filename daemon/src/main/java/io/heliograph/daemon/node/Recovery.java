@@ -195,6 +195,8 @@ public final class Recovery {
                             : survey.masters().stream()
                                     .flatMap(each -> each.command(prefix, System.currentTimeMillis()).stream())
                                     .toList());
+            // a full disk would leave half of raft.new behind
+            DiskFailure.probe(dataDir, state.length + DiskFailure.START_BYTES);
             OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
             String before = replace(dataDir, raft, created);
             machine.restore(state);
@@ -213,9 +215,9 @@ public final class Recovery {
                             .filter(each -> now.desired().isOutdatedBy(prefix + "/" + each.alias(), each.revision()))
                             .toList(),
                     survey.unreadable());
-        } catch (CorruptLogException e) {
-            throw new StartupException(FailStop.CORRUPTED_DATA, String.valueOf(e.getMessage()), e);
-        } catch (IOException | SnapshotException | IllegalStateException e) {
+        } catch (StartupException | IOException | CorruptLogException e) {
+            throw StartupException.of(e, dataDir, "cannot create the new group: ");
+        } catch (SnapshotException | IllegalStateException e) {
             throw new StartupException(1, "cannot create the new group: " + e.getMessage(), e);
         }
     }

@@ -3,6 +3,7 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.SmallDisk;
@@ -74,5 +75,45 @@ class FullDiskIT {
                 node.kill9();
             }
         }
+    }
+
+    @Test
+    void when_a_command_starts_on_a_full_or_read_only_disk_then_one_error_names_the_directory_and_the_next_step()
+            throws IOException {
+        try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").start()) {
+            HeliographNode node = group.awaitLeader();
+            node.kill9();
+            String config = node.configFile().toString();
+            String data = node.dataDir().toString();
+            try (SmallDisk disk = SmallDisk.mount(node.dataDir(), DISK_MEGABYTES)) {
+                disk.fill(0);
+                assertOneError(group.cli("bootstrap", "-f", config), data, "free some space");
+                assertOneError(
+                        group.cli("init", "--group", "g", "--directory", data + "/g", "dc1=127.0.0.1"),
+                        data,
+                        "free some space");
+                assertThat(node.dataDir().resolve("g")).doesNotExist();
+                disk.free();
+                node.bootstrap();
+
+                // enough for the small files, but not for SQLite's native library
+                disk.fill(1);
+                assertOneError(group.cli("server", "-f", config), data, "free some space");
+                disk.free();
+                disk.setReadOnly(true);
+                assertOneError(
+                        group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "orders"),
+                        data,
+                        "mount it read-write");
+            }
+        }
+    }
+
+    private static void assertOneError(CliResult result, String directory, String advice) {
+        assertThat(result.exitCode()).as(result.toString()).isEqualTo(10);
+        assertThat(result.stderr().lines().filter(line -> !line.contains(" WARN ")))
+                .singleElement()
+                .asString()
+                .contains(directory, advice);
     }
 }

@@ -215,7 +215,11 @@ public final class Daemon implements AutoCloseable {
             parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, deliveryCheck::problems));
         }
         startTasks(node, writes, parts);
-        parts.add(new PeriodicTask("newer-masters", NewerMasters.PAUSE, () -> newer.round(keep -> writes.commit(keep, Runnable::run)))).start();
+        parts.add(new PeriodicTask(
+                        "newer-masters",
+                        NewerMasters.PAUSE,
+                        () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
+                .start();
         if (!receivers.isEmpty()) {
             startNotifier(notifier, new Problems(log, topology::conditions, status::problemsOfNodes), writes, parts);
         }

@@ -234,7 +234,10 @@ class HeadlineTest {
         assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|restore|token|notifications) .*");
         assertThat(worst().advice()).isEqualTo("why. Run: cure");
         assertThat(worst().severity())
-                .isEqualTo(kind == NodeWarning.Kind.CERTIFICATE_EXPIRED || kind == NodeWarning.Kind.RESTORE_CONFLICT ? Severity.CRITICAL : Severity.WARNING);
+                .isEqualTo(
+                        kind == NodeWarning.Kind.CERTIFICATE_EXPIRED || kind == NodeWarning.Kind.RESTORE_CONFLICT
+                                ? Severity.CRITICAL
+                                : Severity.WARNING);
         assertThat(Headline.ofNodes(nodes).values())
                 .extracting(Problems.Problem::condition)
                 .containsExactly(kind.text());

@@ -1,6 +1,5 @@
 package io.heliograph.daemon;
 
-import io.heliograph.daemon.delivery.NewerMasters;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
@@ -17,6 +16,7 @@ import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
+import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -174,9 +174,15 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix(),
                 configuration.http().requestTimeout(),
                 FormatLevel.SUPPORTED);
-        NewerMasters newer = new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
+        NewerMasters newer =
+                new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
         LocalNode node = new LocalNode(
-                configuration, log, machine, delivery, delivery::isOpen, () -> warnings(newer, check, notifier, writes));
+                configuration,
+                log,
+                machine,
+                delivery,
+                delivery::isOpen,
+                () -> warnings(newer, check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         DatabaseLogins logins = new DatabaseLogins(databases, named);
@@ -359,10 +365,15 @@ public final class Daemon implements AutoCloseable {
                 written);
     }
 
-    private static List<NodeWarning> warnings(NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes) {
+    private static List<NodeWarning> warnings(
+            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes) {
         Optional<NodeWarning> dns =
                 writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
-        return Stream.of(newer.warnings().stream(), check.warnings().stream(), notifier.warnings().stream(), dns.stream())
+        return Stream.of(
+                        newer.warnings().stream(),
+                        check.warnings().stream(),
+                        notifier.warnings().stream(),
+                        dns.stream())
                 .flatMap(each -> each)
                 .toList();
     }

@@ -178,7 +178,7 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
         boolean hasMonitoredSource = probe.receiving() && probe.source() != null && view.containsKey(probe.source());
         boolean isInChain = masterProbe.isReachable()
                 ? hasMonitoredSource && isDownstreamOf(server, master, view)
-                : isOrphan(cluster, server, view);
+                : isOrphan(cluster, server, view) || isBelowDonor(cluster, probe, view);
         if (!master.equals(probe.source())
                 && !isOfPreviousMaster
                 && !isInChain
@@ -265,6 +265,17 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
                 && eligible.contains(server)
                 && eligible.contains(source)
                 && !view.getOrDefault(source, NOT_PROBED).isReachable();
+    }
+
+    /** Whether a replica's source is a replica of the master that can pass its transactions on, but must not be promoted. */
+    private static boolean isBelowDonor(
+            RegisteredCluster cluster, ProbeResult replica, Map<HostPort, ProbeResult> view) {
+        HostPort source = replica.source();
+        return source != null
+                && cluster.master()
+                        .address()
+                        .equals(view.getOrDefault(source, NOT_PROBED).source())
+                && (cluster.policy().noPromote().contains(source) || isInOtherDataCentre(cluster, source));
     }
 
     private static Candidate fault(HostPort server, Kind kind, String message, Condition condition) {

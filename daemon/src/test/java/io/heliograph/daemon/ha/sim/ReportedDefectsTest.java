@@ -37,6 +37,17 @@ class ReportedDefectsTest extends Scenario {
         assertThat(ready().candidate()).isEqualTo(db2.address());
     }
 
+    // ---- the only candidate replicates through an intermediate master
+
+    @Test
+    void when_the_intermediate_master_must_not_be_promoted_then_its_replica_replaces_the_master() {
+        start(Setup.asynchronous(MYSQL, 3).below(3, 2).noPromote(2));
+        assertThat(ready().candidate()).isEqualTo(last.address());
+
+        db1.kill();
+        expectMaster(last);
+    }
+
     // ---- one of two replicas is down or in maintenance
 
     @ParameterizedTest

@@ -59,6 +59,9 @@ final class Execution {
     private final Map<HostPort, Operation<?>> lastOperations = new HashMap<>();
 
     private Streak blocked = new Streak();
+    /** The timeline does not end with a blocker, although the master is not replaced yet. */
+    private final Streak unexplained = new Streak();
+
     private String blocker = "";
     /** The text of the step {@code fenced} that preceded the pre-promote hook; empty for none. */
     private String fencing = "";
@@ -141,7 +144,7 @@ final class Execution {
         }
         if (!attempt.newlyFenced(reparent).isEmpty()
                 || (!steps.isEmpty()
-                        && (hasRecordedBlocker || hasHookStep() || reparent.phase() == Reparent.Phase.REPOINTING))) {
+                        && (hasRecordedBlocker || hasUrgentStep() || reparent.phase() == Reparent.Phase.REPOINTING))) {
             recordSteps(reparent);
         }
         boolean isProgress = runs.stream().anyMatch(run -> !run.operation().equals(lastOperations.get(run.server())));
@@ -163,8 +166,8 @@ final class Execution {
                 });
     }
 
-    private boolean hasHookStep() {
-        return steps.stream().anyMatch(step -> step.type() == Step.Type.HOOK);
+    private boolean hasUrgentStep() {
+        return steps.stream().anyMatch(step -> step.type() == Step.Type.HOOK || step.type() == Step.Type.BLOCKED);
     }
 
     private Duration pause(Reparent reparent, List<Action.Run> repeated) {
@@ -228,7 +231,18 @@ final class Execution {
             hasRecordedBlocker = false;
         }
         blocked.observe(round.sample(), current.isPresent());
-        if (!hasRecordedBlocker && blocked.heldFor(BLOCKED_AFTER)) {
+        List<Step> timeline = steps.isEmpty()
+                ? Objects.requireNonNull(round.cluster().reparentOrNull()).timeline()
+                : steps;
+        unexplained.observe(
+                round.sample(),
+                round.cluster().isDemoting()
+                        && (timeline.isEmpty()
+                                || timeline.get(timeline.size() - 1).type() != Step.Type.BLOCKED));
+        // blockers can alternate, so that none of them lasts
+        boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
+                && current.filter(each -> !each.command().isEmpty()).isPresent();
+        if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {
             hasRecordedBlocker = true;
             note(Step.Type.BLOCKED, text);
         }

@@ -116,7 +116,10 @@ final class SqlFailure {
         return line(failure);
     }
 
-    /** A server's messages can quote rows, and are replaced. The driver's own have no error number; PostgreSQL's are in class 08. */
+    /**
+     * Replaces a server's messages, which can quote rows, and keeps a driver's own. These have no error number, and an SQLSTATE of class 08
+     * (connection) or S1 (MariaDB's authentication plugins).
+     */
     private static String line(Throwable failure) {
         return ErrorMessages.oneLine(failure, cause -> {
             if (cause instanceof SQLException e
@@ -125,7 +128,7 @@ final class SqlFailure {
                     && !(e instanceof Schema.UnusableTableException)) {
                 if (e.getErrorCode() > 0) {
                     return ServerText.error(Integer.toString(e.getErrorCode()));
-                } else if (e.getErrorCode() == 0 && !e.getSQLState().startsWith("08")) {
+                } else if (e.getErrorCode() == 0 && !e.getSQLState().matches("(08|S1).*")) {
                     return ServerText.error(e.getSQLState());
                 }
             }

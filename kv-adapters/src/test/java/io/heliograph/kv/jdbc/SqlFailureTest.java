@@ -99,6 +99,15 @@ class SqlFailureTest {
                 .isEqualTo("Connection to db1 refused");
     }
 
+    /** MySQL's default authentication without TLS. The server's log has nothing about it. */
+    @Test
+    void when_the_driver_cannot_encrypt_the_password_then_its_own_message_is_kept() {
+        SQLException driver = new SQLException("RSA public key is not available client side", "S1009");
+
+        assertThat(SqlFailure.describe(new SQLTransientConnectionException("timed out", "S1009", driver)))
+                .isEqualTo("no connection: RSA public key is not available client side");
+    }
+
     @Test
     void when_the_socket_fails_then_the_connection_is_lost() {
         assertThat(SqlFailure.isConnectionLoss(new SQLException("x", new SocketTimeoutException())))

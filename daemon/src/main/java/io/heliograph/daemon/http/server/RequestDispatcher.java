@@ -133,7 +133,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         // a request may wait for a commit longer than Jetty's idle timeout; bodies have a timeout of their own
         request.addIdleTimeoutListener(timeout -> false);
         Connection connection = request.getConnectionMetaData().getConnection();
-        slowClients.headReceived(connection);
+        slowClients.handling(connection);
         // idle() comes first: the connection's next request may start as soon as Jetty's callback completes
         Callback completed =
                 Callback.from(() -> slowClients.idle(connection), Callback.from(callback, pending::decrementAndGet));
@@ -379,9 +379,11 @@ public final class RequestDispatcher extends Handler.Abstract {
                 if (!isFirst && !parts.hasNext()) {
                     return Action.SUCCEEDED;
                 }
+                Connection connection = request.getConnectionMetaData().getConnection();
+                slowClients.handling(connection);
                 byte[] part = isFirst ? first : parts.next();
                 isFirst = false;
-                slowClients.sending(request.getConnectionMetaData().getConnection(), part.length);
+                slowClients.sending(connection, part.length);
                 response.write(!parts.hasNext(), ByteBuffer.wrap(part), this);
                 return Action.SCHEDULED;
             }

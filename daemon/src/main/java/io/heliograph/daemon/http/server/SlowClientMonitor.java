@@ -21,7 +21,7 @@ final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Li
     private static final long CHECK_MILLIS = 500;
     /** Time allowed for each byte of a response, in addition to the timeout for a head. */
     private static final double MILLIS_PER_BYTE = 1 / 16.0;
-    /** The time allowed per byte, in addition to a tenth of that timeout, while other responses are rejected because unsent ones take all the memory. */
+    /** Applies instead, with a tenth of that timeout, while unsent responses take all their memory and others are rejected. */
     private static final double MILLIS_PER_BYTE_UNDER_PRESSURE = 1 / 1024.0;
 
     private static final long NOT_STARTED = -1;
@@ -69,8 +69,8 @@ final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Li
         phases.remove(connection);
     }
 
-    /** The head of a request is complete. */
-    void headReceived(Connection connection) {
+    /** No timeout applies while the server handles a request, or creates the next part of its response. */
+    void handling(Connection connection) {
         phases.remove(connection);
     }
 

@@ -16,6 +16,8 @@ import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -295,12 +297,15 @@ class ApiServerTest {
         List<String> endless = Collections.nCopies(Integer.MAX_VALUE, "x".repeat(1_000));
         List<String> several = endless.subList(0, 200);
         try (ApiServer server = withShortTimeouts(port);
-                Socket silent = new Socket("127.0.0.1", port)) {
+                Socket silent = new Socket()) {
             server.serve(new Router()
                     .add("GET", "/endless", request -> ApiResponse.ok(Json.list(endless, TextNode::valueOf)))
                     .add("GET", "/several", request -> ApiResponse.ok(Json.list(several, TextNode::valueOf)))
                     .add("GET", "/x", request -> ApiResponse.ok(Json.list(Stream.of(Json.object())))));
             Client client = new Client(port);
+            // a client's first request is slow, and could outlast the silent connection
+            assertThat(client.get("/x").status()).isEqualTo(200);
+            silent.connect(new InetSocketAddress("127.0.0.1", port));
             write(silent, "GET /endless HTTP/1.1\r\nHost: localhost\r\n\r\n");
             assertThat(silent.getInputStream().read()).isPositive();
 
@@ -308,6 +313,28 @@ class ApiServerTest {
             assertThat(client.get("/x").body()).isEqualTo("[{}]");
             await().atMost(Patience.seconds(10))
                     .until(() -> client.get("/several").json().size() == several.size());
+        }
+    }
+
+    @Test
+    void when_the_next_part_of_a_list_is_slow_to_create_then_the_client_is_not_disconnected() throws Exception {
+        int port = FreePorts.next();
+        try (ApiServer server = withShortTimeouts(port)) {
+            // the first element fills a part, for which a client has four seconds; each of the others takes two
+            Stream<TextNode> elements = Stream.of(0, 1, 2, 3)
+                    .map(i -> TextNode.valueOf(i == 0 ? "x".repeat(33_000) : awaitHeadTimeout(port)));
+            server.serve(new Router().add("GET", "/slow", request -> ApiResponse.ok(Json.list(elements))));
+
+            assertThat(new Client(port).get("/slow").json()).hasSize(4);
+        }
+    }
+
+    /** Waits until the server closes a connection that sends nothing. Returns what it has sent. */
+    private static String awaitHeadTimeout(int port) {
+        try (Socket silent = new Socket("127.0.0.1", port)) {
+            return new String(silent.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

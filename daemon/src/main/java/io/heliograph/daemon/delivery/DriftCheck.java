@@ -258,18 +258,18 @@ final class DriftCheck {
                 drift.put(head, each);
             }
         });
-        report(drift, scan);
         List<HeadState> toRepair = drift.entrySet().stream()
-                .filter(each ->
-                        settings.policy() == Policy.REPAIR || isBlankedByThisNode(each.getKey(), each.getValue()))
+                .filter(each -> isToBeRepaired(each.getKey(), each.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
+        report(drift, toRepair.size(), scan);
         return new ScanReport(toRepair, newer, Optional.empty());
     }
 
-    /** Whether this node caused the drift: it blanked a master's keys, and was then restarted or reconfigured. */
-    private boolean isBlankedByThisNode(HeadState head, Drift drift) {
-        return drift.isService()
+    /** Even {@code drift: alert} repairs services, and keys that this node blanked before it was restarted or reconfigured. */
+    private boolean isToBeRepaired(HeadState head, Drift drift) {
+        return settings.policy() == Policy.REPAIR
+                || drift.isService()
                 || drift.headValue()
                         .filter(value -> store.isBlank(head.name, value))
                         .isPresent();
@@ -290,7 +290,7 @@ final class DriftCheck {
     }
 
     /** Updates status and metrics, and logs if any drift is new. */
-    private void report(Map<HeadState, Drift> drift, RunningScan scan) {
+    private void report(Map<HeadState, Drift> drift, int toRepair, RunningScan scan) {
         List<HeadState> added =
                 drift.keySet().stream().filter(head -> head.drift == null).toList();
         Collection<HeadState> compared = scan.isPartial
@@ -316,9 +316,7 @@ final class DriftCheck {
                 scan.delivered.size(),
                 String.join(", ", examples),
                 drift.size() > EXAMPLES ? ", …" : "",
-                settings.policy() == Policy.REPAIR
-                        ? "repairing them"
-                        : "keys are not repaired, because drift is set to alert");
+                toRepair == drift.size() ? "repairing them" : "keys are not repaired, because drift is set to alert");
     }
 
     /** How long ago the store was last compared with the delivered write sets; empty for never. */

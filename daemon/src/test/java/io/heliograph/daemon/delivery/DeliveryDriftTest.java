@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeStore;
+import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.kv.Entry;
@@ -138,8 +139,11 @@ class DeliveryDriftTest {
         watched.store.setServices(Map.of("t/a", "service a-master is missing"), "1 of 2 services not written");
         watched.clock.advance(MORE_THAN_AN_INTERVAL);
 
-        watched.worker.step();
-        watched.worker.step();
+        try (LogLines log = LogLines.of(DriftCheck.class.getName())) {
+            watched.worker.step();
+            watched.worker.step();
+            assertThat(log.messages()).anyMatch(line -> line.endsWith("(service a-master is missing); repairing them"));
+        }
 
         assertThat(watched.store.findServiceDrift(List.of())).isEmpty();
         assertThat(watched.worker.status().drifted()).isZero();

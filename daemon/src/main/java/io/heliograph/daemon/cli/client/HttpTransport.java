@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli.client;
 
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.text.SafeText;
+import io.heliograph.net.DirectSocketFactory;
 import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -146,6 +147,7 @@ final class HttpTransport {
                 .followRedirects(false)
                 .addNetworkInterceptor(HttpTransport::withoutRetryAfter)
                 .proxy(Proxy.NO_PROXY)
+                .socketFactory(new DirectSocketFactory())
                 .protocols(List.of(Protocol.HTTP_1_1))
                 .connectionSpecs(List.of(isHttps ? ConnectionSpec.MODERN_TLS : ConnectionSpec.CLEARTEXT))
                 .connectTimeout(CONNECT_TIMEOUT)

@@ -7,6 +7,7 @@ import io.heliograph.daemon.cli.client.HttpTransport.NotSentException;
 import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.client.HttpTransport.ResponseTimeoutException;
 import io.heliograph.daemon.config.HttpsFiles;
+import io.heliograph.daemon.fakes.DeadSocksProxy;
 import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -26,12 +27,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends requests to a socket that records them. In responses, {@code ~} stands for a line end. */
+@Isolated
 class HttpTransportTest {
 
     private interface Responder {
@@ -175,6 +178,15 @@ class HttpTransportTest {
         respondForEver("HTTP/1.1 200 OK~~", "x".repeat(65_536));
 
         assertThatThrownBy(() -> send("GET")).hasMessage("the response is larger than 67108864 bytes");
+    }
+
+    @Test
+    void when_java_has_a_socks_proxy_then_it_is_not_used() throws Exception {
+        respondWith("HTTP/1.1 204 No Content~~");
+
+        DeadSocksProxy.during(() -> send("POST"));
+
+        assertThat(requests).containsExactly("POST /a HTTP/1.1");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.SecretFile;
+import io.heliograph.net.DirectSocketFactory;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -83,7 +84,7 @@ final class Webhook implements Receiver {
         if (proxy != null) {
             useProxy(client, proxy);
         } else if (!name.isEmpty()) {
-            client.proxy(Proxy.NO_PROXY);
+            client.proxy(Proxy.NO_PROXY).socketFactory(new DirectSocketFactory());
         }
         http = client.build();
         route = this.url.host()

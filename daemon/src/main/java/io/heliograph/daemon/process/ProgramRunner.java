@@ -155,13 +155,14 @@ public final class ProgramRunner implements AutoCloseable {
         }
     }
 
-    /** Kills the running programs, because the next leader runs them again. Waits up to a second for that. */
+    /** Kills the running programs, because the next leader runs them again. Waits up to two seconds for that. */
     @Override
     public void close() {
-        starts.shutdownNow();
+        starts.shutdown();
         ends.keySet().forEach(this::kill);
-        kills.shutdown();
         try {
+            starts.awaitTermination(1, TimeUnit.SECONDS); // a program that is starting must still be killed
+            kills.shutdown();
             kills.awaitTermination(1, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

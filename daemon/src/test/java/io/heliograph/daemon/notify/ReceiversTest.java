@@ -8,8 +8,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.Configuration.Notifications;
 import io.heliograph.daemon.config.Defaults;
+import io.heliograph.daemon.fakes.DeadSocksProxy;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
+import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -24,15 +26,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import okhttp3.HttpUrl;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Isolated
 class ReceiversTest {
 
     private static final Duration LONG = Duration.ofMinutes(1);
@@ -200,6 +206,12 @@ class ReceiversTest {
     }
 
     @Test
+    void when_the_proxy_is_none_then_a_socks_proxy_of_the_jvm_is_not_used() throws Exception {
+        assertThat(DeadSocksProxy.during(() -> post("http://" + address, "none", Map.of())))
+                .isEqualTo(Result.ACCEPTED);
+    }
+
+    @Test
     void when_the_proxy_variable_is_invalid_then_sending_fails_unless_the_setting_is_none() {
         Map<String, String> environment = Map.of("HTTP_PROXY", "socks5://ann:s3cret@proxy");
         assertThat(post("http://" + address, null, environment).error())
@@ -255,18 +267,31 @@ class ReceiversTest {
     }
 
     @Test
+    void when_the_receiver_is_closed_while_programs_start_then_each_is_killed() throws IOException {
+        List<CompletableFuture<Result>> attempts;
+        try (Receiver program = Receivers.of(program("exec sleep 60", LONG)).get(0)) {
+            attempts = Stream.generate(() -> program.send(EVENT)).limit(20).toList();
+        }
+
+        assertThat(attempts).allSatisfy(attempt -> assertThat(
+                        attempt.get(Patience.seconds(10).toMillis(), TimeUnit.MILLISECONDS)
+                                .error())
+                .startsWith("killed"));
+    }
+
+    @Test
     void when_an_attempt_is_cancelled_then_the_children_of_the_program_are_killed() throws IOException {
         try (Receiver program = Receivers.of(program("sleep 60 & echo $! > pid.new; mv pid.new pid; wait", LONG))
                 .get(0)) {
             CompletableFuture<Result> attempt = program.send(EVENT);
-            await().until(() -> Files.exists(directory.resolve("pid")));
+            await().atMost(Patience.seconds(10)).until(() -> Files.exists(directory.resolve("pid")));
             long child =
                     Long.parseLong(Files.readString(directory.resolve("pid")).strip());
 
             attempt.cancel(true);
 
             // a zombie has no command
-            await().until(() -> ProcessHandle.of(child)
+            await().atMost(Patience.seconds(10)).until(() -> ProcessHandle.of(child)
                     .flatMap(each -> each.info().command())
                     .isEmpty());
         }

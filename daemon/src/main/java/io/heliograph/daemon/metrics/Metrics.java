@@ -273,10 +273,10 @@ public final class Metrics implements DeliveryMetrics {
      * Adds the number of master changes since this node started.
      *
      * @param history oldest first
-     * @param exists whether a cluster has this alias now; no metric has a series for any other
+     * @param isRegistered whether a cluster has this alias now; the series of other aliases are removed
      */
-    public synchronized void watchHistory(Supplier<List<MasterChange>> history, Predicate<String> exists) {
-        isRegistered = exists;
+    public synchronized void watchHistory(Supplier<List<MasterChange>> history, Predicate<String> isRegistered) {
+        this.isRegistered = isRegistered;
         masterChanges = history;
     }
 

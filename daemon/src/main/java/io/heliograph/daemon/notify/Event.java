@@ -13,7 +13,7 @@ import java.time.Instant;
 /**
  * A master change or a condition.
  *
- * @param id the name of the condition, or {@link #idOf} the master change
+ * @param id the name of the condition, or the result of {@link #idOf} for a master change
  * @param json as {@code docs/how-to/notifications.md} shows it. Each field is one line without control characters, whatever a caller, a
  *     database or a hook has put into it
  */

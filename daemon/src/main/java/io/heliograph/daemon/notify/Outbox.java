@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * What one receiver has accepted, and when it gets the rest.
  *
  * <p>Events wait in queues, each with its own backoff and at most one attempt in progress. A chat has a queue for each priority, and gets
- * it as one message. Other receivers act on single events, and have a queue for each cluster's master changes and one for each subject's
+ * its events as one message. Other receivers act on single events, and have a queue for each cluster's master changes and one for each subject's
  * condition. Attempts run one at a time, by priority; only while they are slow do others start beside them.
  *
  * <p>Threads: the notifier's; nothing blocks.
@@ -118,9 +119,7 @@ final class Outbox {
                         LinkedHashMap::new,
                         Collectors.toList()));
         queues.entrySet().removeIf(each -> each.getValue().attempt == null && !pending.containsKey(each.getKey()));
-        List<Attempt> running = new ArrayList<>();
-        queues.values().stream().map(queue -> queue.attempt).forEach(attempt -> Optional.ofNullable(attempt)
-                .ifPresent(running::add));
+        List<Attempt> running = running();
         long slow = running.stream()
                 .filter(attempt -> hasLasted(attempt.start(), SLOW_ATTEMPT, now))
                 .count();
@@ -145,6 +144,12 @@ final class Outbox {
                 ready.stream().limit(Math.max(0, limit - running.size())).toList();
         started.forEach(queue -> start(queue, now));
         return !started.isEmpty() || running.size() > slow;
+    }
+
+    private List<Attempt> running() {
+        return queues.values().stream()
+                .flatMap(queue -> Stream.ofNullable(queue.attempt))
+                .toList();
     }
 
     boolean isPending(Event event) {
@@ -262,8 +267,7 @@ final class Outbox {
 
     /** Stops the attempts in progress, which could otherwise overtake newer events of the next leader. */
     void stop() {
-        queues.values().forEach(queue -> Optional.ofNullable(queue.attempt)
-                .ifPresent(attempt -> attempt.result().cancel(true)));
+        running().forEach(attempt -> attempt.result().cancel(true));
         queues.clear();
         rejection = "";
     }

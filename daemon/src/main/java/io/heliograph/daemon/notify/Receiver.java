@@ -38,7 +38,7 @@ public interface Receiver extends AutoCloseable {
     /** The path of the command, or {@code url}: the URL itself is a secret. */
     String name();
 
-    /** Whether people read it, so that it gets only the field {@code text}, and many events in one message. */
+    /** Whether it is a chat, which gets only the field {@code text}, and many events in one message. */
     default boolean isChat() {
         return false;
     }

@@ -107,7 +107,7 @@ final class ConsulHttp implements AutoCloseable {
             builder.connectionSpecs(List.of(ConnectionSpec.CLEARTEXT));
         } else if (tls != null) {
             builder.sslSocketFactory(tls.context().getSocketFactory(), tls.trust());
-            // the URL of a request may have the server name
+            // prepare() replaces the host by the server name, which need not exist in DNS
             builder.dns(name -> Dns.SYSTEM.lookup(base.host()));
             if (!tls.isVerified()) {
                 builder.hostnameVerifier((name, session) -> true);

@@ -219,8 +219,7 @@ final class ConsulServices {
         if (service.isRemoved()) {
             return List.of(delete(service));
         }
-        // overwriting alone does not wake the blocking queries for the old name (Consul 1.8): they would keep the old
-        // master
+        // without the deletion, blocking queries for the old name do not wake, and keep the old master (Consul 1.8)
         Decision decision = decisions.get(service.name());
         return decision != null && decision.isRenamed()
                 ? List.of(delete(service), set(service, set.revision()))

@@ -55,7 +55,7 @@ final class WrittenHeadCache {
     /**
      * Prepares a write set for sending; empty unless an older revision of its head is cached.
      *
-     * @param service operation for the write set's service; empty for none
+     * @param service operations for the write set's service; empty for none
      */
     Optional<PendingWrite> prepare(WriteSet set, List<String> service) {
         Written written = byHead.get(set.head());

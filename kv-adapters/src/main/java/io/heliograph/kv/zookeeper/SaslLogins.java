@@ -44,9 +44,9 @@ final class SaslLogins extends Configuration {
         client.setProperty(ZKClientConfig.LOGIN_CONTEXT_NAME_KEY, section);
         // only Kerberos needs the reverse lookup
         client.setProperty(ZKClientConfig.ZK_SASL_CLIENT_CANONICALIZE_HOSTNAME, "false");
-        // FIPS mode, the client's default, forbids DIGEST-MD5; without it, TLS would also accept the name from reverse
-        // DNS
+        // FIPS mode, the client's default, forbids DIGEST-MD5
         client.setProperty("zookeeper.fips-mode", "false");
+        // without FIPS mode, TLS would also accept the name from reverse DNS
         client.setProperty("zookeeper.ssl.allowReverseDnsLookup", "false");
     }
 

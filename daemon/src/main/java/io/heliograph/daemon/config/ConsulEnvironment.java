@@ -1,11 +1,12 @@
 package io.heliograph.daemon.config;
 
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Locale;
 import java.util.Optional;
-import okhttp3.HttpUrl;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,34 @@ public record ConsulEnvironment(@Nullable String token, @Nullable String basicAu
         return "ConsulEnvironment[" + note + "]";
     }
 
+    /**
+     * A URL in a form that can be compared.
+     *
+     * @param host 127.0.0.1 for every name of localhost
+     * @param rest port and path
+     */
+    private record AgentUrl(boolean isHttps, String host, String rest) {
+
+        /** Null unless the text is an HTTP or HTTPS URL. */
+        static @Nullable AgentUrl parse(String text) {
+            try {
+                URI url = new URI(text);
+                boolean isHttps = "https".equalsIgnoreCase(url.getScheme());
+                if (url.getHost() == null || !(isHttps || "http".equalsIgnoreCase(url.getScheme()))) {
+                    return null;
+                }
+                String host = url.getHost().toLowerCase(Locale.ROOT);
+                int port = url.getPort() >= 0 ? url.getPort() : isHttps ? 443 : 80;
+                return new AgentUrl(
+                        isHttps,
+                        host.equals("localhost") || host.equals("[::1]") ? "127.0.0.1" : host,
+                        port + url.getRawPath().replaceAll("/+$", ""));
+            } catch (URISyntaxException e) {
+                return null;
+            }
+        }
+    }
+
     private record Reader(ConfigurationSource source, Section store, List<String> used) {
 
         ConsulEnvironment read(List<String> set) {
@@ -60,7 +89,7 @@ public record ConsulEnvironment(@Nullable String token, @Nullable String basicAu
                 use(ADDRESS).ifPresent(address -> store.setDefault("url", ADDRESS, url(address, isSsl, false)));
                 use(SSL);
             }
-            HttpUrl url = HttpUrl.parse(store.text("url").orElse(""));
+            AgentUrl url = AgentUrl.parse(store.text("url").orElse(""));
             if (url == null || !isSameAgent(url, isSsl)) {
                 return new ConsulEnvironment(
                         null,
@@ -117,27 +146,16 @@ public record ConsulEnvironment(@Nullable String token, @Nullable String basicAu
         }
 
         /** Also false if the variables require TLS and the URL has none. */
-        private boolean isSameAgent(HttpUrl url, boolean isSsl) {
+        private boolean isSameAgent(AgentUrl url, boolean isSsl) {
             Optional<String> address = source.variable(ADDRESS);
             if (address.isEmpty()) {
-                return isLoopback(url) && (url.isHttps() || !isSsl);
+                return url.host().matches("127(\\.[0-9]+){3}") && (url.isHttps() || !isSsl);
             }
-            HttpUrl agent = HttpUrl.parse(url(address.get(), isSsl, url.isHttps()));
+            AgentUrl agent = AgentUrl.parse(url(address.get(), isSsl, url.isHttps()));
             return agent != null
                     && (url.isHttps() || !agent.isHttps())
-                    && (agent.host().equals(url.host()) || (isLocalhost(agent) && isLocalhost(url)))
-                    && agent.port() == url.port()
-                    && Objects.equals(
-                            agent.encodedPath().replaceAll("/+$", ""),
-                            url.encodedPath().replaceAll("/+$", ""));
-        }
-
-        private static boolean isLocalhost(HttpUrl url) {
-            return List.of("localhost", "127.0.0.1", "::1").contains(url.host());
-        }
-
-        private static boolean isLoopback(HttpUrl url) {
-            return isLocalhost(url) || url.host().matches("127(\\.[0-9]+){3}");
+                    && agent.host().equals(url.host())
+                    && agent.rest().equals(url.rest());
         }
 
         private static String url(String address, boolean isSsl, boolean isHttpsByDefault) {

@@ -316,12 +316,12 @@ public final class ConfigurationLoader {
 
     private Notifications check(Notifications receivers, Section at) {
         String url = receivers.url();
-        if (url != null) {
-            check(at, "url", () -> checkUrl(url));
+        // the problems leave out the values, which can hold secrets
+        if (url != null && !isUrl(url)) {
+            at.problem("url", "is not a URL like https://chat.example.com/hooks/abc");
         }
         String proxy = receivers.proxy();
         if (proxy != null && !proxy.equals(Notifications.NO_PROXY) && !(isUrl(proxy) && proxy.startsWith("http://"))) {
-            // without the value, which can hold a password
             at.problem(
                     "proxy",
                     "should be none, or like http://proxy:3128; percent-encode special characters in a password");

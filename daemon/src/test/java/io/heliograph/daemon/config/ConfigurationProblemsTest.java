@@ -131,6 +131,13 @@ class ConfigurationProblemsTest {
     }
 
     @Test
+    void when_the_webhook_url_is_invalid_then_the_problem_does_not_repeat_it() {
+        expect(
+                MINIMAL + "notifications: { url: 'hooks.slack.com/services/s3cret' }\n",
+                "h.yaml:8: notifications.url: is not a URL like https://chat.example.com/hooks/abc");
+    }
+
+    @Test
     void when_the_proxy_is_invalid_then_the_problem_does_not_repeat_its_password() {
         expect(
                 MINIMAL + "notifications: { proxy: 'socks5://ann:s3cret@proxy' }\n",

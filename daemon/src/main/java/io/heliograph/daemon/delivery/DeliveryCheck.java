@@ -55,12 +55,12 @@ public final class DeliveryCheck {
         Map<String, String> stores = new TreeMap<>();
         for (StoreStatus store : delivery.status()) {
             String name = log.status().self() + "/" + store.name();
-            String id = name.contains("@") ? name.substring(name.indexOf('@')) : name;
+            String target = delivery.standbyFor(store.name()).orElse(name);
             boolean isUp = store.state() == StoreStatus.State.UP;
             String problem = isUp ? "lags behind" : "is " + store.state().text();
             if (!store.name().equals(internalStore)) {
                 stores.put(
-                        delivery.standbyFor(store.name()).orElse(id),
+                        target.contains("@") ? target.substring(target.indexOf('@')) : target,
                         isUp && store.lagMillis() <= MAX_LAG.toMillis() ? "" : "the store " + name + " " + problem);
             }
         }

@@ -85,7 +85,7 @@ final class DeliveryWorker {
     private long blankDueMillis = Long.MIN_VALUE;
 
     /** Whether this node has no quorum, and a standby writer keeps the store current. */
-    private volatile boolean isRelieved;
+    private volatile boolean isStandbyActive;
 
     /**
      * @param owner this group as the owner of the store
@@ -163,10 +163,21 @@ final class DeliveryWorker {
         if (store.quorum().isStale()) {
             return YIELDING_PAUSE;
         }
+        if (isMasterRejected()) {
+            // no heartbeat, so that an isolated writer blanks the store; and no drift check, which would undo that
+            return writeNextBatch();
+        }
         if (heartbeat.send(owner.get())) {
             drift.restart();
         }
         return step();
+    }
+
+    private boolean isMasterRejected() {
+        return health.state() == StoreStatus.State.PARKED
+                && heads.values().stream()
+                        .anyMatch(
+                                head -> head.rejection != null && desiredState().isOfCluster(head.name));
     }
 
     /**
@@ -196,10 +207,12 @@ final class DeliveryWorker {
             heartbeat.read();
         } else {
             heartbeat.forget();
+        }
+        isStandbyActive = heartbeat.hasChangedWithin(quorum.limit());
+        if (isStandbyActive || !quorum.isStale()) {
             blankDueMillis = Long.MIN_VALUE;
         }
-        isRelieved = heartbeat.hasChangedWithin(quorum.limit());
-        return isRelieved;
+        return isStandbyActive;
     }
 
     /**
@@ -214,6 +227,10 @@ final class DeliveryWorker {
         if (!store.quorum().isBlank() && (!health.isDown() || backlog.isIdle())) {
             drift.run(backlog.isIdle()).ifPresent(this::apply);
         }
+        return writeNextBatch();
+    }
+
+    private Duration writeNextBatch() {
         List<Write> batch = nextBatch();
         if (batch.isEmpty()) {
             return Duration.ZERO;
@@ -555,7 +572,7 @@ final class DeliveryWorker {
         }
         String error = Stream.of(
                         health.lastError(),
-                        isRelieved ? "" : store.quorum().problem(),
+                        isStandbyActive ? "" : store.quorum().problem(),
                         heartbeat.problem(),
                         drift.problem())
                 .filter(text -> !text.isEmpty())

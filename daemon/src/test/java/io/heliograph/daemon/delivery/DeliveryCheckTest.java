@@ -59,6 +59,16 @@ class DeliveryCheckTest {
     }
 
     @Test
+    void when_a_standby_names_one_of_several_consul_datacenters_then_it_makes_up_for_that_one() {
+        FakeStore broken = new FakeStore();
+        broken.respondWith((store, set) -> new StoreResult.Rejected("denied"));
+        put(trio.dc3, "consul@east", broken, null);
+        expect("the store dc3/consul@east is parked");
+        put(trio.dc2, "other", new FakeStore(), "dc3/consul@east");
+        expect();
+    }
+
+    @Test
     void when_a_store_rejects_writes_then_only_a_writer_of_the_same_store_makes_up_for_it() {
         FakeStore broken = new FakeStore();
         broken.respondWith((store, set) -> new StoreResult.Rejected("denied"));

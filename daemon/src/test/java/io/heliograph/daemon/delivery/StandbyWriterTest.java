@@ -6,8 +6,11 @@ import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.layout.KeyLayout;
+import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
+import io.heliograph.kv.StoreResult;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Random;
 import java.util.Set;
@@ -23,6 +26,9 @@ class StandbyWriterTest {
 
     private final FakeStore store = new FakeStore();
     private final FakeClock clock = new FakeClock();
+    /** What the standby's credentials must not write, by head. */
+    private final Set<String> deniedToStandby = new HashSet<>();
+
     private final Writer own = new Writer(Duration.ofSeconds(30));
     private final Writer standby = new Writer(Duration.ZERO);
 
@@ -84,6 +90,9 @@ class StandbyWriterTest {
         for (int i = 0; i < seconds; i++) {
             clock.advance(SECOND);
             for (Writer writer : new Writer[] {own, standby}) {
+                store.respondWith((fake, set) -> writer == standby && deniedToStandby.contains(set.head())
+                        ? new StoreResult.Rejected("denied")
+                        : fake.write(set));
                 writer.second();
                 seen.add(store.sets().get(PREFIX + "/orders").entries().get(0).value());
             }
@@ -109,6 +118,42 @@ class StandbyWriterTest {
             assertThat(mastersDuring(200)).containsExactly("db2:3306");
             assertThat(own.worker.status().lastError()).isEmpty();
         }
+    }
+
+    @Test
+    void when_the_store_rejects_a_master_of_the_standby_then_its_isolated_node_blanks_it() {
+        standby.state.setMaster("users", "db7:3306");
+        own.hasQuorum = false;
+        deniedToStandby.add(PREFIX + "/users");
+        mastersDuring(40);
+        assertThat(mastersDuring(200)).containsExactly("");
+
+        deniedToStandby.clear();
+        mastersDuring(70);
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+    }
+
+    @Test
+    void when_the_store_rejects_only_a_plain_entry_of_the_standby_then_it_is_not_blanked() {
+        standby.state.put("flag", "on");
+        own.hasQuorum = false;
+        deniedToStandby.add("flag");
+        assertThat(mastersDuring(200)).containsExactly("db1:3306");
+    }
+
+    @Test
+    void when_a_standby_is_added_to_a_blank_store_and_fails_then_the_store_is_blanked_again() {
+        store.changeManually(Limits.HEARTBEAT, null);
+        standby.isRunning = false;
+        own.hasQuorum = false;
+        own.restart();
+        assertThat(mastersDuring(40)).containsExactly("db1:3306", "");
+
+        standby.isRunning = true;
+        assertThat(mastersDuring(10)).endsWith("db1:3306");
+
+        standby.isRunning = false;
+        assertThat(mastersDuring(40)).containsExactly("db1:3306", "");
     }
 
     @Test

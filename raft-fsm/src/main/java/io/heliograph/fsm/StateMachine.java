@@ -793,6 +793,8 @@ public final class StateMachine {
                 cluster.published(command.to(), command.prefix(), cluster.master(), revision),
                 command.decidedAt(),
                 heads);
+        // a removed cluster may have had this alias: its newer master in a store is not this cluster's
+        now.desired().inherited.remove(set.head());
         listener.changed(heads);
         return new Done(revision, true, set.entries());
     }

@@ -201,7 +201,7 @@ final class SnapshotCommand {
             for (NewerMaster each : report.newer()) {
                 String known =
                         each.known() == null ? "" : each.known().address().toString();
-                String result = report.open().contains(each) ? "undecided" : "kept";
+                String result = report.undecided().contains(each) ? "undecided" : "kept";
                 if (overwrite) {
                     result = known.isEmpty() ? "unmanaged" : "overwritten";
                 }
@@ -225,7 +225,7 @@ final class SnapshotCommand {
                 printLine("these clusters are newer in a store than in the snapshot:");
                 print(table);
             }
-            if (!report.open().isEmpty()) {
+            if (!report.undecided().isEmpty()) {
                 printLine(
                         "the stores keep what is undecided; after the start, heliograph status shows the command for each");
             }

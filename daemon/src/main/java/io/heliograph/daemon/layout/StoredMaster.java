@@ -4,6 +4,7 @@ import io.heliograph.command.Master;
 import io.heliograph.net.HostPort;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -12,6 +13,11 @@ import java.util.stream.Stream;
  * @param values by placeholder of {@link ValueTemplate}, without {@code alias}
  */
 public record StoredMaster(Map<String, String> values) {
+
+    private static final Pattern IPV4 = Pattern.compile("(\\d{1,3}\\.){3}\\d{1,3}");
+
+    /** As a node publishes it: not abbreviated, and without a zone. */
+    private static final Pattern IPV6 = Pattern.compile("(\\p{XDigit}{1,4}:){7}\\p{XDigit}{1,4}");
 
     /** Whether the keys name no server. */
     public boolean isBlank() {
@@ -40,11 +46,15 @@ public record StoredMaster(Map<String, String> values) {
         }
     }
 
-    /** Empty if the keys contradict each other, or lack the address or the IPv4 address, which other stores need. */
+    /** Empty if the keys contradict each other, have an invalid IP address, or lack the address or the IPv4 address, which other stores need. */
     public Optional<Master> master() {
         return address()
                 .filter(unused -> values.containsKey("ipv4"))
                 .map(address -> new Master(address, values.getOrDefault("ipv4", ""), values.getOrDefault("ipv6", "")))
+                .filter(master ->
+                        master.ipv4().isEmpty() || IPV4.matcher(master.ipv4()).matches())
+                .filter(master ->
+                        master.ipv6().isEmpty() || IPV6.matcher(master.ipv6()).matches())
                 .filter(this::matches);
     }
 }

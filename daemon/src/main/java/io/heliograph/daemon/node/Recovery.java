@@ -48,7 +48,7 @@ public final class Recovery {
      * @param before directory that keeps the old log, empty without one
      * @param isPaused whether automatic failover is paused until the operator resumes it
      * @param newer the clusters that differ in a store, and are newer there than in the snapshot
-     * @param open those of them that the new group could not take over
+     * @param undecided those of them that the new group could not take over
      * @param unreadable the error, by store
      */
     public record Report(
@@ -59,7 +59,7 @@ public final class Recovery {
             String before,
             boolean isPaused,
             List<NewerMaster> newer,
-            List<NewerMaster> open,
+            List<NewerMaster> undecided,
             Map<String, String> unreadable) {}
 
     /**

@@ -193,6 +193,31 @@ class NewerMastersTest {
         assertThat(commands()).isEqualTo(command == null ? List.of() : List.of(command));
     }
 
+    @ParameterizedTest
+    @CsvSource({"ipv4, 192.0.2.2 backup", "ipv6, db2"})
+    void when_a_stored_ip_address_is_other_text_then_the_group_does_not_take_it_over(String key, String value) {
+        FakeStore store = storeWith("db2:3306");
+        store.changeManually(HEAD + "/" + key, value);
+
+        join("consul", store, KeyLayout.CLASSIC);
+
+        assertThat(orders().master().address()).hasToString("db1:3306");
+        assertThat(commands()).containsExactly("heliograph publish orders db2:3306");
+    }
+
+    @Test
+    void when_a_cluster_gets_the_alias_of_a_removed_one_then_it_keeps_its_own_master() {
+        FakeStore store = storeWith("db2:3306");
+        restored.setMaster("shop", "db7:3306");
+        restored.apply(new Command.RemoveCluster("orders"));
+        restored.apply(new Command.SetAlias("shop", "orders", PREFIX, 0));
+
+        join("consul", store, KeyLayout.CLASSIC);
+
+        assertThat(orders().master().address()).hasToString("db7:3306");
+        assertThat(masters(store)).endsWith("db7:3306");
+    }
+
     @Test
     void when_a_store_belongs_to_a_group_of_another_name_then_its_masters_are_ignored() {
         FakeStore store = storeWith("db2:3306");

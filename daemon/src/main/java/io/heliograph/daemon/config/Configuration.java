@@ -354,7 +354,7 @@ public record Configuration(
      * @param drift Action on drift: `repair` rewrites the keys, `alert` only reports them.
      * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this store
      *     ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
-     * @param standbyFor The store of another node that this one is, such as `dc3/consul`. This node then keeps it current, too
+     * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current, too
      *     ([stores.md](../how-to/stores.md#a-standby-writer)).
      * @param layout keys and values of a master
      */

@@ -89,7 +89,7 @@ public final class DeliveryCheck {
                         problems.add(problem + ", and would keep the old master");
                     }
                 });
-            } else if (!isReplaced(node, receiving)) {
+            } else if (!isCovered(node, receiving)) {
                 problems.add("the node " + node + (report.isEmpty() ? " does not respond" : " lags behind the leader")
                         + ", so that its data centre would keep the old master");
             }
@@ -97,8 +97,8 @@ public final class DeliveryCheck {
         return problems;
     }
 
-    /** Whether other nodes deliver to all stores of this one. If it has not reported since this node started, one store must do. */
-    private boolean isReplaced(String node, Set<String> receiving) {
+    /** Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer is enough. */
+    private boolean isCovered(String node, Set<String> receiving) {
         Set<String> stores = storesByNode.get(node);
         return stores == null
                 ? receiving.stream().anyMatch(id -> id.startsWith(node + "/") || id.equals("@" + node))

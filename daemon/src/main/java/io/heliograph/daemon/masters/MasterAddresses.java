@@ -148,10 +148,10 @@ final class MasterAddresses {
             Map<String, ResolvedAddresses> own,
             List<Map<String, ResolvedAddresses>> others,
             Purpose purpose) {
-        boolean isPlain = masters.stream()
+        boolean resolvesAllToIpv4 = masters.stream()
                 .map(master -> own.getOrDefault(master.address().host(), NONE))
                 .noneMatch(found -> found.routable().ipv4().isEmpty());
-        Map<String, ResolvedAddresses> known = isPlain ? Map.of() : knownAddresses();
+        Map<String, ResolvedAddresses> known = resolvesAllToIpv4 ? Map.of() : knownAddresses();
         int needed = purpose == Purpose.REQUEST ? 1 : Math.min(2, log.members().size());
         Map<String, Set<String>> warnings = new TreeMap<>();
         List<Master> resolved = new ArrayList<>();

@@ -15,7 +15,7 @@ public final class StartupCatchUp implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StartupCatchUp.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final int MAX_TIMEOUTS = 8;
+    private static final int MAX_TIMEOUT_FACTOR = 8;
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     private final Thread thread;
@@ -31,12 +31,12 @@ public final class StartupCatchUp implements AutoCloseable {
 
     private static void run(ReplicatedLog log, Runnable task) {
         try {
-            int timeouts = 1;
+            int factor = 1;
             long began = System.nanoTime();
-            while (!isCaughtUp(log, TIMEOUT.multipliedBy(timeouts))) {
+            while (!isCaughtUp(log, TIMEOUT.multipliedBy(factor))) {
                 // a barrier that timed out may be waiting for a slow disk
                 boolean hasTimedOut = System.nanoTime() - began >= TIMEOUT.toNanos();
-                timeouts = hasTimedOut ? Math.min(2 * timeouts, MAX_TIMEOUTS) : timeouts;
+                factor = hasTimedOut ? Math.min(2 * factor, MAX_TIMEOUT_FACTOR) : factor;
                 Thread.sleep(PAUSE.toMillis());
                 began = System.nanoTime();
             }

@@ -152,10 +152,11 @@ final class ClusterController {
     void onProbe(HostPort server, Sample<Outcome<ServerStatus>> result) {
         cluster().ifPresent(cluster -> {
             tenure(cluster).evidence.observe(cluster, server, result);
-            if (server.equals(cluster.master().address())) {
+            // a fence turns semi-sync off if commits hang, and the master stays writable until they end
+            if (server.equals(cluster.master().address()) && !localFence.isFencing()) {
                 result.value()
                         .result()
-                        .filter(ServerStatus::isWritable)
+                        .filter(status -> status.isWritable() && status.blockedWrites() == null)
                         .ifPresent(status -> tenure(cluster).lastWritable = status);
             }
             if (cluster.policy().maxDataLossMillis() > 0) {

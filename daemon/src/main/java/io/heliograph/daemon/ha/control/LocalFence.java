@@ -154,6 +154,11 @@ final class LocalFence {
         }
     }
 
+    /** Whether this node has begun to fence the master, and has not seen that undone. */
+    boolean isFencing() {
+        return isBusy || demotion != null;
+    }
+
     /** Whether a self-fence needs the admin connections. */
     boolean isDue() {
         return isDue;

@@ -35,7 +35,7 @@ class ControllerSimulationTest {
 
     /**
      * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history;
-     * {@link ReportedDefectsTest} has all but the last two as fixed scenarios.
+     * {@link ReportedDefectsTest} has the first seven as fixed scenarios.
      */
     @ParameterizedTest(name = "{1}")
     @CsvSource({
@@ -47,7 +47,8 @@ class ControllerSimulationTest {
         "5, the leader starts after the master has died",
         "156, the wall clock steps",
         "2144, the old master returns while the promotion fails",
-        "7660, the blocker of a failover keeps changing"
+        "7660, the blocker of a failover keeps changing",
+        "2763, a self-fence turns semi-sync off"
     })
     void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {
         assertThatCode(new RandomHistory(seed)::run).as(defect).doesNotThrowAnyException();

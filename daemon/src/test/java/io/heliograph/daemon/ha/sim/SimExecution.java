@@ -88,6 +88,7 @@ public final class SimExecution<T> {
     }
 
     private void fence() {
+        boolean waitedForAcks = server.waitsForAcks();
         statements.add(new Statement(
                 "set read_only", server::beginReadOnly, this::isReadOnly, READ_ONLY_LOCK_DELAY_MILLIS, () -> {}));
         add("kill clients", server::killClients);
@@ -96,8 +97,11 @@ public final class SimExecution<T> {
                 server.setWaitsForAcks(false);
             }
         });
-        statements.add(new Statement(
-                "await read_only", () -> {}, this::isReadOnly, FENCE_WAIT_MILLIS, server::cancelReadOnly));
+        statements.add(new Statement("await read_only", () -> {}, this::isReadOnly, FENCE_WAIT_MILLIS, () -> {
+            server.cancelReadOnly();
+            server.setWaitsForAcks(waitedForAcks);
+            fail(Outcome.State.ERROR, "read_only has timed out");
+        }));
     }
 
     private boolean isReadOnly() {

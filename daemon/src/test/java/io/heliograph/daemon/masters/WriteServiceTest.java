@@ -167,8 +167,8 @@ class WriteServiceTest {
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(3);
         assertThat(state.writeSet("mysql/master/quiet").revision())
-                .as("not written since the restore")
-                .isEqualTo(Revision.of(2, 1));
+                .as("keeps the snapshot's revision, so that it overwrites no newer master")
+                .isEqualTo(Revision.of(1, 1));
         storesEpoch = 9;
         masters.add("b", DB1, false);
         assertThat(state.writeSet("mysql/master/b").revision().epoch()).isEqualTo(3);

@@ -57,8 +57,8 @@ public final class Notifier implements AutoCloseable {
 
     private record Reported(Subject subject, String condition) {}
 
-    /** What one receiver has got; see {@link Outbox#accepted} and {@link Outbox#reported}. */
-    private record Progress(Set<String> accepted, List<Reported> reported) {}
+    /** What one receiver has got; see {@link Outbox#accepted}, {@link Outbox#reported} and {@link Outbox#inherit}. */
+    private record Progress(Set<String> accepted, List<Reported> reported, String problem, long backoffMillis) {}
 
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
@@ -143,6 +143,7 @@ public final class Notifier implements AutoCloseable {
                 // a leader may have sent these, so their end must be sent
                 problems.all().keySet().forEach(subject -> outbox.reported.put(subject, Outbox.UNKNOWN));
             } else {
+                outbox.inherit(known.problem(), clock.instant().plusMillis(known.backoffMillis()));
                 outbox.accepted.addAll(known.accepted());
                 known.reported().forEach(each -> outbox.reported.put(each.subject(), each.condition()));
             }
@@ -215,7 +216,13 @@ public final class Notifier implements AutoCloseable {
                     .forEach(event -> reported.put(event.subject(), Outbox.UNKNOWN));
             List<Reported> list = new ArrayList<>();
             reported.forEach((subject, condition) -> list.add(new Reported(subject, condition)));
-            next.put(outbox.receiver.name(), new Progress(Set.copyOf(outbox.accepted), list));
+            next.put(
+                    outbox.receiver.name(),
+                    new Progress(
+                            Set.copyOf(outbox.accepted),
+                            list,
+                            outbox.problem(now).orElse(""),
+                            outbox.remainingBackoff(now).toMillis()));
         }
         progress = next;
         String reason = outboxes.stream()

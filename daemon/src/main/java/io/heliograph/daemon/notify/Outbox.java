@@ -93,6 +93,9 @@ final class Outbox {
     private final Backoff backoff = new Backoff();
 
     private Instant nextChangeMessage = Instant.MIN;
+    /** The previous leader's {@link #problem}, until an attempt succeeds or no event waits. */
+    private String inheritedProblem = "";
+
     private String rejection = "";
     private Instant rejectedAt = Instant.EPOCH;
 
@@ -119,6 +122,9 @@ final class Outbox {
                         LinkedHashMap::new,
                         Collectors.toList()));
         queues.entrySet().removeIf(each -> each.getValue().attempt == null && !pending.containsKey(each.getKey()));
+        if (pending.isEmpty()) {
+            inheritedProblem = "";
+        }
         List<Attempt> running = running();
         long slow = running.stream()
                 .filter(attempt -> hasLasted(attempt.start(), SLOW_ATTEMPT, now))
@@ -204,6 +210,7 @@ final class Outbox {
             retryLater(queue, result, now);
             return false;
         }
+        inheritedProblem = "";
         rejection = result.error();
         rejectedAt = now;
         for (Event event : attempt.events()) {
@@ -258,7 +265,24 @@ final class Outbox {
                 .or(() -> rejection.isEmpty() || hasLasted(rejectedAt, REJECTION_SHOWN_FOR, now)
                         ? Optional.empty()
                         : Optional.of("rejected an event, which is in the node's log: " + rejection))
-                .map(problem -> "the receiver " + receiver.name() + " " + problem);
+                .map(problem -> (receiver instanceof Webhook ? "the webhook" : "the receiver " + receiver.name()) + " "
+                        + problem)
+                .or(() -> Optional.of(inheritedProblem).filter(problem -> !problem.isEmpty()));
+    }
+
+    Duration remainingBackoff(Instant now) {
+        return backoff.until.isAfter(now) ? Duration.between(now, backoff.until) : Duration.ZERO;
+    }
+
+    /**
+     * Takes over the leader's state, in case this node leads next.
+     *
+     * @param problem see {@link #problem}; empty for none
+     * @param notBefore the end of the receiver's {@code Retry-After}, or of its backoff
+     */
+    void inherit(String problem, Instant notBefore) {
+        inheritedProblem = problem;
+        backoff.until = notBefore;
     }
 
     static boolean hasLasted(Instant since, Duration time, Instant now) {

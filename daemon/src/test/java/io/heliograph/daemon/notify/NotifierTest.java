@@ -478,6 +478,36 @@ class NotifierTest {
     }
 
     @Test
+    void when_the_leader_changes_while_a_receiver_fails_then_the_next_one_keeps_the_warning_and_retry_after()
+            throws Exception {
+        try (TestNode next = new TestNode("dc2", Map.of("dc2", FreePorts.next()))) {
+            FakeLog.connect(node.log, next.log);
+            next.log.becomeFollower(node.log.status().self());
+            Notifier follower = notifier(next, recording("url", false, received));
+            Problems itsProblems = new Problems(next.log, Map::of, Map::of);
+            notifier = notifier(new Fake(
+                    "url", false, event -> new Result(Outcome.UNAVAILABLE, "status 429", Duration.ofSeconds(60))));
+            changeMasters(1);
+            rounds(15);
+            follower.round(itsProblems, next.masters);
+
+            node.log.becomeFollower("dc2");
+            next.log.becomeLeader();
+            for (int i = 0; i < 30; i++) {
+                clock.advance(follower.round(itsProblems, next.masters));
+                assertThat(follower.warnings().get(0).reason()).contains("status 429");
+            }
+            assertThat(received).isEmpty();
+
+            for (int i = 0; i < 30; i++) {
+                clock.advance(follower.round(itsProblems, next.masters));
+            }
+            assertThat(received).hasSize(1);
+            assertThat(follower.warnings()).isEmpty();
+        }
+    }
+
+    @Test
     void when_a_caller_sends_markup_then_each_field_is_one_line_and_chats_get_no_link_or_mention() {
         publish("a", 1);
         node.masters.publish(

@@ -30,6 +30,9 @@ public record StoreStatus(
         Optional<Duration> sinceVerified,
         String lastError) {
 
+    /** The {@link #lastError} of a store whose master keys {@code blank-without-quorum} has emptied. */
+    public static final String BLANKED = "master keys are blanked: this node has no quorum";
+
     /** States of a store, worst last. */
     public enum State {
         /** The store responds. */

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
@@ -69,6 +70,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     private enum Kind {
         NO_MASTER("has no working master", "have no working master"),
         NO_LEADER("has no leader", "have no leader"),
+        BLANKED("has no masters", "have no masters"),
         RESTORE_CONFLICT("needs a decision", "need a decision"),
         FENCED("gets no new masters", "get no new masters"),
         DIVIDED("is in another group", "are in different groups"),
@@ -270,6 +272,13 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     name,
                     "it holds newer revisions, because the group was rebuilt, or another group writes there, too",
                     "heliograph adopt --dry-run"));
+        } else if (error.equals(StoreStatus.BLANKED)) {
+            problems.add(new Problem(
+                    Kind.BLANKED,
+                    Severity.CRITICAL,
+                    name,
+                    "blank-without-quorum has emptied its master keys; they return when its node has a quorum",
+                    ""));
         } else if (lag > OUTDATED_SECONDS) {
             problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, storeAdvice(error), ""));
         } else if (state.equals("down")) {

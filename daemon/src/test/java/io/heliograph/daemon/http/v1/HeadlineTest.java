@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -112,6 +113,12 @@ class HeadlineTest {
 
         automatic(Condition.NONE, null);
         expect(Severity.WARNING, "orders needs attention");
+    }
+
+    @Test
+    void when_the_masters_of_a_store_are_blanked_then_that_is_critical() {
+        store(dc2).put("lastError", StoreStatus.BLANKED);
+        expect(Severity.CRITICAL, "dc2/consul has no masters");
     }
 
     @Test

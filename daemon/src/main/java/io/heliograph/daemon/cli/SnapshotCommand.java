@@ -201,7 +201,11 @@ final class SnapshotCommand {
             for (NewerMaster each : report.newer()) {
                 String known =
                         each.known() == null ? "" : each.known().address().toString();
-                String result = report.undecided().contains(each) ? "undecided" : "kept";
+                boolean isSuperseded = report.newer().stream()
+                        .anyMatch(other -> other.alias().equals(each.alias())
+                                && other.revision().isNewerThan(each.revision())
+                                && !other.text().equals(each.text()));
+                String result = report.undecided().contains(each) ? "undecided" : isSuperseded ? "superseded" : "kept";
                 if (overwrite) {
                     result = known.isEmpty() ? "unmanaged" : "overwritten";
                 }

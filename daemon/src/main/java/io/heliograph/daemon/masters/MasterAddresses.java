@@ -181,7 +181,7 @@ final class MasterAddresses {
             Master next = new Master(master.address(), chosen.ipv4(), chosen.ipv6());
             if (isMismatch(next, own)) {
                 String text = log.status().self()
-                        + " gets an address that is local to its machine, or that the other nodes do not confirm";
+                        + " ignored its own address for the host, which is local to its machine or unconfirmed by the other nodes";
                 warn(warnings, text, host + " " + mine);
             }
             resolved.add(next);

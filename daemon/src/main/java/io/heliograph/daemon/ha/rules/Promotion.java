@@ -210,6 +210,10 @@ final class Promotion {
         GtidSet needed = !isRepointed
                 ? at.server().retrieved().subtract(at.errant())
                 : server.equals(reparent.from()) ? at.server().everOriginated() : GtidSet.NONE;
+        if (!isRepointed && master.equals(Replicas.topOf(server, round.view()))) {
+            // through the old master, it can have received what the master committed after this round had read it
+            needed = needed.subtract(needed.of(round.at(master).server().id()));
+        }
         if (!round.at(master).server().executed().contains(needed)) {
             errantServers.add(server);
             return List.of();

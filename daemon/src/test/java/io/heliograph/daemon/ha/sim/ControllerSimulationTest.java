@@ -48,7 +48,8 @@ class ControllerSimulationTest {
         "156, the wall clock steps",
         "2144, the old master returns while the promotion fails",
         "7660, the blocker of a failover keeps changing",
-        "2763, a self-fence turns semi-sync off"
+        "2763, a self-fence turns semi-sync off",
+        "3284, a replica below the old master is read after the new master"
     })
     void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {
         assertThatCode(new RandomHistory(seed)::run).as(defect).doesNotThrowAnyException();

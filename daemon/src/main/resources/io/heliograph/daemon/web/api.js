@@ -16,6 +16,17 @@ export const token = {
   set: (value) => (value ? sessionStorage.setItem(TOKEN, value) : sessionStorage.removeItem(TOKEN)),
 };
 
+// Takes the token from a link that ends in #token=…, which browsers send to no server, and removes it from the address bar and
+// the tab's history. Returns whether there was one.
+export function takeTokenFromLink() {
+  const found = /^#token=(.+)$/.exec(location.hash);
+  if (found) {
+    token.set(found[1]);
+    history.replaceState(null, "", location.pathname + location.search);
+  }
+  return found !== null;
+}
+
 function headers(extra = {}) {
   const all = { ...extra };
   if (token.get()) {

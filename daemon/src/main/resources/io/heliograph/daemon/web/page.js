@@ -1,7 +1,7 @@
 // Loads all data, and reloads it after every event and every few seconds.
 
 import { actions } from "./actions.js";
-import { listen, send, token } from "./api.js";
+import { listen, send, takeTokenFromLink, token } from "./api.js";
 import { centres, drift, el, grid, KINDS, shown, timeline, tree, worstFirst } from "./views.js";
 
 const POLL_MS = 5000;
@@ -217,19 +217,21 @@ function showLive() {
   byId("live").textContent = (isLive ? "● live" : "○ polling every " + POLL_MS / 1000 + " s") + (last ? ", " + new Date().toLocaleTimeString() : "");
 }
 
+function tokenChanged() {
+  if (stream) {
+    stream.abort();
+    stream = null;
+  }
+  isLive = false;
+  rejectedToken = null;
+  forget();
+  refresh();
+}
+
 byId("filter").addEventListener("input", () => last && (drawGrid(), drawTrees()));
 byId("submit-all").addEventListener("click", () => act.submitAll(last ? last.clusters.length : 0));
-byId("sign").addEventListener("click", () =>
-  act.token(() => {
-    if (stream) {
-      stream.abort();
-      stream = null;
-    }
-    isLive = false;
-    rejectedToken = null;
-    forget();
-    refresh();
-  })
-);
+byId("sign").addEventListener("click", () => act.token(tokenChanged));
+addEventListener("hashchange", () => takeTokenFromLink() && tokenChanged());
+takeTokenFromLink();
 setInterval(refresh, POLL_MS);
 refresh();

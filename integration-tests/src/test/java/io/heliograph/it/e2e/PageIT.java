@@ -496,6 +496,7 @@ class PageIT {
                     .withAuthenticationOnly(files)
                     .start()) {
                 showsNothingWithoutToken(guarded.awaitLeader(), files.bearer(), reader);
+                takesTokenFromLink(guarded.awaitLeader().httpUri() + "/", reader);
             }
         }
     }
@@ -521,5 +522,20 @@ class PageIT {
         awaitText("secret");
         browser.run("document.getElementById('submit-all').click(); document.getElementById('dialog-yes').click()");
         awaitText("#dialog-error", ".*reader.*read.*write.*");
+    }
+
+    private static void takesTokenFromLink(String page, String token) {
+        // in a tab that shows the page already, only the fragment changes
+        browser.open(page + "#token=mistyped");
+        awaitText("#banner", ".*token.*revoked.*");
+
+        browser.open("about:blank");
+        browser.open(page + "#token=" + token);
+        awaitText("secret");
+        assertThat(browser.run("return location.href").asText()).isEqualTo(page);
+        assertThat(browser.run("return navigation.entries().map(entry => entry.url).join()")
+                        .asText())
+                .contains(page)
+                .doesNotContain("token");
     }
 }

@@ -35,7 +35,6 @@
     <curator.version>5.9.0</curator.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <picocli.version>4.7.7</picocli.version>
-    <kubernetes-client.version>24.0.0</kubernetes-client.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
     <!-- Separates the working files of test runs that run-tests.sh starts side by side. -->
@@ -410,11 +409,6 @@
             <artifactId>jackson-dataformat-yaml</artifactId>
           </exclusion>
         </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>io.kubernetes</groupId>
-        <artifactId>client-java</artifactId>
-        <version>${kubernetes-client.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

@@ -3,9 +3,9 @@
 #
 #   integration-tests/install-servers.sh
 #
-# Keeps servers that are installed already, so a second run is quick. Unpacks Consul, MySQL and promtool into integration-tests/.servers;
-# the others are Debian packages and need root, or sudo without a password. If a server cannot be installed, its tests print
-# "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
+# Keeps servers that are installed already, so a second run is quick. Unpacks Consul, MySQL, promtool and Kubernetes into
+# integration-tests/.servers; the others are Debian packages and need root, or sudo without a password. If a server cannot be installed,
+# its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -15,6 +15,7 @@ policy=/usr/sbin/policy-rc.d
 policy_mark="written by Heliograph's install-servers.sh"
 consul_suite=bullseye
 mysql_suite=sid
+kubernetes_release=1.34
 
 say() { printf '%s\n' "$*"; }
 
@@ -52,6 +53,12 @@ have_curl() { [ -x "${CURL:-}" ] || has curl; }
 have_jq() { [ -x "${JQ:-}" ] || has jq; }
 
 have_promtool() { [ -x "${PROMTOOL:-}" ] || [ -x "$servers/bin/promtool" ] || has promtool; }
+
+have_kubernetes() {
+  local server
+  server="${KUBE_APISERVER:-$(PATH="$servers/bin:$PATH" command -v kube-apiserver)}"
+  [ -x "$server" ] && [ -x "${server%/*}/etcd" ] && [ -x "${server%/*}/kubectl" ]
+}
 
 have_chromium() { { [ -x "${CHROMIUM:-}" ] || has chromium; } && { [ -x "${CHROMEDRIVER:-}" ] || has chromedriver; }; }
 
@@ -254,6 +261,18 @@ fetch_mysql_release() {
   fi
 }
 
+# Debian has no API server, but conda-forge has. Keeps three programs, which need no other package, and no copy in the package cache.
+fetch_kubernetes() {
+  local root="$servers/kubernetes"
+  say "downloading kubernetes"
+  mkdir -p "$servers/bin"
+  rm -rf "$root"
+  CONDA_PKGS_DIRS="$root/packages" micromamba create -q -y --no-deps -p "$root/programs" -c conda-forge \
+    "kubernetes-server=$kubernetes_release" "kubernetes-client=$kubernetes_release" etcd >>"$log" 2>&1 &&
+    mv "$root"/programs/bin/{etcd,kubectl,kube-apiserver} "$servers/bin" || say "cannot download kubernetes: see $log"
+  rm -rf "$root"
+}
+
 # --- main ---------------------------------------------------------------------------------------------------------
 
 packages=()
@@ -292,6 +311,11 @@ for release in 8.0 8.4; do
     tools=$((tools + 1))
   fi
 done
+if ! have_kubernetes && has micromamba; then fetch_kubernetes; fi
+if ! have_kubernetes; then
+  say "kubernetes: missing, and is installed with micromamba; its tests print \"skipped: needs kubernetes\""
+  tools=$((tools + 1))
+fi
 
 missing=0
 for server in consul zookeeper mariadb postgresql chromium; do
@@ -318,7 +342,7 @@ for tool in mysql curl jq promtool; do
   fi
 done
 if [ "$tools" -gt 0 ] && [ "${CI:-}" = true ]; then
-  say "CI=true, but $tools of the MySQL releases, curl, jq and promtool are missing: CI must run every test"
+  say "CI=true, but $tools of the MySQL releases, Kubernetes, curl, jq and promtool are missing: CI must run every test"
   exit 1
 fi
 

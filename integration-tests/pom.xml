@@ -62,12 +62,6 @@
       <artifactId>testcontainers</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- only checks the types in manifests -->
-    <dependency>
-      <groupId>io.kubernetes</groupId>
-      <artifactId>client-java</artifactId>
-      <scope>test</scope>
-    </dependency>
     <!-- a client for the harness's own test, and a server where Debian's is not installed -->
     <dependency>
       <groupId>org.apache.curator</groupId>

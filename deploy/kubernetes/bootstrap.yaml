@@ -1,4 +1,4 @@
-# Creates the group "orders" on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/kubernetes.md.
+# Creates the group on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/kubernetes.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -19,16 +19,29 @@ spec:
     spec:
       restartPolicy: Never
       enableServiceLinks: false
-      securityContext: { runAsNonRoot: true, runAsUser: 10008, runAsGroup: 10008, fsGroup: 10008 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10008
+        runAsGroup: 10008
+        fsGroup: 10008
+        seccompProfile: { type: RuntimeDefault }
       containers:
         - name: bootstrap
           image: heliograph:0.1.0
           args: [bootstrap, --config, /etc/heliograph/heliograph.yaml]
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/heliograph }
+            - { name: temporary, mountPath: /tmp }
             - { name: configuration, mountPath: /etc/heliograph, readOnly: true }
       volumes:
         - name: data
           persistentVolumeClaim: { claimName: data-heliograph-0 }
+        - name: temporary
+          emptyDir: {}
         - name: configuration
           secret: { secretName: heliograph-0, defaultMode: 0440 }

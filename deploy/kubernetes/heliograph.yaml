@@ -1,4 +1,4 @@
-# A group of three nodes in one Kubernetes cluster. Experimental: no cluster has run it yet. See docs/how-to/kubernetes.md.
+# A group of three nodes in one Kubernetes cluster. See docs/how-to/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:
@@ -39,7 +39,13 @@ spec:
       enableServiceLinks: false
       # SIGTERM transfers the leadership
       terminationGracePeriodSeconds: 30
-      securityContext: { runAsNonRoot: true, runAsUser: 10008, runAsGroup: 10008, fsGroup: 10008 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10008
+        runAsGroup: 10008
+        fsGroup: 10008
+        seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -69,12 +75,19 @@ spec:
           ports:
             - { name: http, containerPort: 3000 }
             - { name: raft, containerPort: 10008 }
+          # on a busy worker, a TLS handshake exceeds the default timeout of one second
+          startupProbe:
+            httpGet: { path: /health/live, port: http, scheme: HTTPS }
+            timeoutSeconds: 5
+            periodSeconds: 5
+            failureThreshold: 120
           readinessProbe:
             httpGet: { path: /health/ready, port: http, scheme: HTTPS }
+            timeoutSeconds: 5
             periodSeconds: 5
           livenessProbe:
             httpGet: { path: /health/live, port: http, scheme: HTTPS }
-            initialDelaySeconds: 30
+            timeoutSeconds: 5
             periodSeconds: 10
             failureThreshold: 6
           resources:

@@ -39,8 +39,8 @@ public final class Commands {
         }
     }
 
-    /** Runs a command to its end. If it fails, the exception contains the last lines of its output. */
-    public static void run(List<String> command) {
+    /** Runs a command to its end, and returns its output. If it fails, the exception contains the last lines of that. */
+    public static String run(List<String> command) {
         try {
             Path output = Files.createTempFile("heliograph-command", ".log");
             try {
@@ -57,6 +57,7 @@ public final class Commands {
                     String how = ended ? "exit " + process.exitValue() : "timed out after " + TIMEOUT_SECONDS + " s";
                     throw new IllegalStateException("%s: %s%n%s".formatted(command, how, lastLines(output)));
                 }
+                return text(output);
             } finally {
                 Files.deleteIfExists(output);
             }

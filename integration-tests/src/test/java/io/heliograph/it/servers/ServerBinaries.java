@@ -130,6 +130,11 @@ final class ServerBinaries {
         return find("PROMTOOL", "promtool");
     }
 
+    /** The directory that holds {@code kube-apiserver}, and the {@code etcd} and {@code kubectl} that match it. */
+    static Optional<Path> kubernetesBin() {
+        return find("KUBE_APISERVER", "kube-apiserver").map(Path::getParent);
+    }
+
     /** Runs PostgreSQL under another account when the tests run as root. */
     static Optional<Path> setpriv() {
         return find("SETPRIV", "setpriv");
@@ -138,7 +143,7 @@ final class ServerBinaries {
     /**
      * Skips the test, or fails it if {@code CI=true}.
      *
-     * @param server consul, zookeeper, mariadb, mysql, postgresql, openssl, chromium, haproxy, pgbouncer, curl, jq or promtool
+     * @param server consul, zookeeper, mariadb, mysql, postgresql, openssl, chromium, haproxy, pgbouncer, curl, jq, promtool or kubernetes
      */
     static RuntimeException missing(String server) {
         if ("true".equals(System.getenv("CI"))) {

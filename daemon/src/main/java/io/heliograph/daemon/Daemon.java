@@ -185,8 +185,7 @@ public final class Daemon implements AutoCloseable {
                 () -> warnings(newer, check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
-        DatabaseLogins logins = new DatabaseLogins(databases, named);
-        Map<Monitoring.Kind, DatabaseProbe> probes = probes(databases, logins);
+        AtomicReference<DatabaseLogins> logins = new AtomicReference<>(openLogins(databases, named));
         DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
         Topology topology = parts.add(new Topology(
                 log,
@@ -196,8 +195,9 @@ public final class Daemon implements AutoCloseable {
                         Objects.requireNonNullElse(
                                 configuration.node().dataCentre(),
                                 configuration.node().id()),
-                        probes,
-                        logins::replication,
+                        probes(logins::get),
+                        () -> logins.get().kinds(),
+                        alias -> logins.get().replication(alias),
                         databases.interval(),
                         databases.blankAfter(),
                         hookPrograms(configuration.hooks()),
@@ -207,7 +207,14 @@ public final class Daemon implements AutoCloseable {
                 deliveryCheck::problems));
         registerMetrics(node, topology, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
-        Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply);
+        Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
+            DatabaseLogins opened = new DatabaseLogins(next, named);
+            return () -> {
+                if (!logins.getAndSet(opened).kinds().equals(opened.kinds())) {
+                    topology.onLoginsChanged();
+                }
+            };
+        });
         sighup.attach(() -> reloadOnSignal(reload));
         StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, tokens);
 
@@ -217,9 +224,11 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix());
         delivery.start();
         topology.start();
-        if (!probes.isEmpty()) {
-            parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, deliveryCheck::problems));
-        }
+        parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, () -> {
+            if (!topology.kinds().isEmpty()) {
+                deliveryCheck.problems();
+            }
+        }));
         startTasks(node, writes, parts);
         parts.add(new PeriodicTask(
                         "newer-masters",
@@ -316,16 +325,26 @@ public final class Daemon implements AutoCloseable {
         return directory;
     }
 
-    private static Map<Monitoring.Kind, DatabaseProbe> probes(Configuration.Topology topology, DatabaseLogins logins) {
-        Map<Monitoring.Kind, DatabaseProbe> probes = new EnumMap<>(Monitoring.Kind.class);
-        for (Monitoring.Kind kind : topology.logins().keySet()) {
-            probes.put(
-                    kind,
-                    kind == Monitoring.Kind.MYSQL
-                            ? DatabaseProbe.mysql(logins.monitoring(kind), logins.admin(), PROBE_TIMEOUT)
-                            : DatabaseProbe.postgresql(logins.monitoring(kind), PROBE_TIMEOUT));
+    private static DatabaseLogins openLogins(Configuration.Topology settings, NamedServers named)
+            throws StartupException {
+        try {
+            return new DatabaseLogins(settings, named);
+        } catch (IOException e) {
+            throw new StartupException(2, String.valueOf(e.getMessage()), e);
         }
-        return probes;
+    }
+
+    /** One for each type, because a reload can add a login. A probe starts its threads when it is first used. */
+    private static Map<Monitoring.Kind, DatabaseProbe> probes(Supplier<DatabaseLogins> logins) {
+        return Map.of(
+                Monitoring.Kind.MYSQL,
+                DatabaseProbe.mysql(
+                        server -> logins.get().monitoring(Monitoring.Kind.MYSQL, server),
+                        server -> logins.get().admin(server),
+                        PROBE_TIMEOUT),
+                Monitoring.Kind.POSTGRESQL,
+                DatabaseProbe.postgresql(
+                        server -> logins.get().monitoring(Monitoring.Kind.POSTGRESQL, server), PROBE_TIMEOUT));
     }
 
     private static KnownTokens tokens(Configuration configuration, StateMachine machine) throws StartupException {

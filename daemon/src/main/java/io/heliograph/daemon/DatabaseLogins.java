@@ -6,11 +6,10 @@ import io.heliograph.daemon.config.Configuration.ClusterLogins;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.daemon.config.Configuration.UserLogin;
 import io.heliograph.daemon.db.client.DatabaseLogin;
-import io.heliograph.daemon.db.client.Logins;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.node.StartupException;
 import io.heliograph.kv.SecretFile;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.net.ChangedFiles;
 import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** This node's credentials for database servers, by type and cluster. New connections pick up changed password and certificate files. */
+/**
+ * This node's credentials for database servers, by type and cluster. Immutable: a reload creates another instance. New connections
+ * pick up changed password and certificate files even without one.
+ */
 final class DatabaseLogins {
 
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseLogins.class);
@@ -72,9 +75,9 @@ final class DatabaseLogins {
     private final Map<Path, SecretFile> passwords = new HashMap<>();
 
     /**
-     * @throws StartupException if a file cannot be used
+     * @throws IOException if a file cannot be used
      */
-    DatabaseLogins(Configuration.Topology settings, NamedServers named) throws StartupException {
+    DatabaseLogins(Configuration.Topology settings, NamedServers named) throws IOException {
         this.settings = settings;
         this.named = named;
         try {
@@ -91,7 +94,7 @@ final class DatabaseLogins {
                 open(each.passwordFile());
             }
         } catch (IOException e) {
-            throw new StartupException(2, "topology: " + e.getMessage(), e);
+            throw new IOException("topology: " + e.getMessage(), e);
         }
     }
 
@@ -116,38 +119,53 @@ final class DatabaseLogins {
                         .orElse(null);
     }
 
-    /** The logins for probes. */
-    Logins monitoring(Monitoring.Kind kind) {
-        DatabaseLoginFiles fallback = Objects.requireNonNull(settings.logins().get(kind));
-        return logins(
+    /** The types of database that have a login. */
+    Set<Monitoring.Kind> kinds() {
+        return Set.copyOf(tls.keySet());
+    }
+
+    /** The login for probes; null if there is none, or if no administrator has named the server. */
+    @Nullable
+    DatabaseLogin monitoring(Monitoring.Kind kind, HostPort server) {
+        return login(
                 kind,
+                server,
                 List.of(kind == Monitoring.Kind.MYSQL ? ClusterLogins::mysql : ClusterLogins::postgresql),
-                new UserLogin(fallback.user(), fallback.passwordFile()));
+                null);
     }
 
-    /** The logins for switchover and failover: {@code topology.admin}, or else the monitoring user. */
-    Logins admin() {
-        DatabaseLoginFiles fallback = Objects.requireNonNull(settings.mysql());
+    /** The login for switchover and failover: {@code topology.admin}, or else the monitoring user. Null as for {@link #monitoring}. */
+    @Nullable
+    DatabaseLogin admin(HostPort server) {
         UserLogin admin = settings.admin();
-        return logins(
+        return login(
                 Monitoring.Kind.MYSQL,
+                server,
                 admin == null ? List.of(ClusterLogins::admin, ClusterLogins::mysql) : List.of(ClusterLogins::admin),
-                admin == null ? new UserLogin(fallback.user(), fallback.passwordFile()) : admin);
+                admin);
     }
 
-    private Logins logins(
-            Monitoring.Kind kind, List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster, UserLogin fallback) {
-        boolean trustsKeys = Objects.requireNonNull(settings.logins().get(kind)).trustServerKeys();
-        return server -> named.clusterOf(kind, server)
-                .map(alias -> {
-                    UserLogin login = Objects.requireNonNullElse(user(alias, ofCluster), fallback);
-                    return new DatabaseLogin(
-                            login.user(),
-                            password(login),
-                            Objects.requireNonNull(tls.get(kind)).context(),
-                            trustsKeys);
-                })
-                .orElse(null);
+    /**
+     * @param fallback for a cluster without its own user; null for the monitoring user
+     */
+    private @Nullable DatabaseLogin login(
+            Monitoring.Kind kind,
+            HostPort server,
+            List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster,
+            @Nullable UserLogin fallback) {
+        DatabaseLoginFiles files = settings.logins().get(kind);
+        String alias = named.clusterOf(kind, server).orElse(null);
+        if (files == null || alias == null) {
+            return null;
+        }
+        UserLogin login = Objects.requireNonNullElse(
+                user(alias, ofCluster),
+                Objects.requireNonNullElse(fallback, new UserLogin(files.user(), files.passwordFile())));
+        return new DatabaseLogin(
+                login.user(),
+                password(login),
+                Objects.requireNonNull(tls.get(kind)).context(),
+                files.trustServerKeys());
     }
 
     /** The credentials that a cluster's replicas use at a new master; null if none are configured. */

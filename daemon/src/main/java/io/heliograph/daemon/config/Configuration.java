@@ -251,14 +251,26 @@ public record Configuration(
     public record Topology(
             @Key(fallback = "5s", range = "1s to 60s") Duration interval,
             @Key(range = "1s to 86400s") Duration blankAfter,
-            @Key @Nullable DatabaseLoginFiles mysql,
-            @Key @Nullable DatabaseLoginFiles postgresql,
-            @Key(block = AdminLogin.class) @Nullable UserLogin admin,
-            @Key(block = ReplicationLogin.class) @Nullable UserLogin replication,
-            @Key Map<String, ClusterLogins> clusters) {
+            @Key(reload = true) @Nullable DatabaseLoginFiles mysql,
+            @Key(reload = true) @Nullable DatabaseLoginFiles postgresql,
+            @Key(reload = true, block = AdminLogin.class) @Nullable UserLogin admin,
+            @Key(reload = true, block = ReplicationLogin.class) @Nullable UserLogin replication,
+            @Key(reload = true) Map<String, ClusterLogins> clusters) {
         /** Monitors nothing. */
         public static final Topology NONE =
                 new Topology(Duration.ofSeconds(5), Duration.ZERO, null, null, null, null, Map.of());
+
+        /** Whether all logins are equal, apart from the content of their files. */
+        public boolean hasSameLogins(Topology other) {
+            return equals(new Topology(
+                    interval,
+                    blankAfter,
+                    other.mysql,
+                    other.postgresql,
+                    other.admin,
+                    other.replication,
+                    other.clusters));
+        }
 
         /** The logins by type of database. */
         public Map<Monitoring.Kind, DatabaseLoginFiles> logins() {

@@ -10,7 +10,7 @@ public interface Reload {
      * Applies all changes that need no restart.
      *
      * @throws ConfigurationException with all problems of the file; nothing has changed
-     * @throws IOException when a file that a store needs disappeared during the reload; nothing has changed
+     * @throws IOException when a file that a store or a database login needs cannot be used; nothing has changed
      */
     Done run() throws ConfigurationException, IOException;
 

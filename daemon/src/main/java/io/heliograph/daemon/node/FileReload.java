@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads the configuration file. Stores, the snapshot delay and log settings change at once; other changed keys are reported
- * because they need a restart. Tokens and certificates need no reload: their users watch the files.
+ * Reloads the configuration file. Stores, database logins, the snapshot delay and log settings change at once; other changed keys are
+ * reported because they need a restart. Tokens and certificates need no reload: their users watch the files.
  */
 public final class FileReload implements Reload {
 
@@ -27,11 +27,24 @@ public final class FileReload implements Reload {
         Configuration load() throws ConfigurationException;
     }
 
+    /** Replaces the database logins in two steps, so that a reload that fails changes nothing. */
+    @FunctionalInterface
+    public interface LoginLoader {
+        /**
+         * Reads the password and certificate files.
+         *
+         * @return makes new connections use these logins; never fails
+         * @throws IOException if a file cannot be used
+         */
+        Runnable prepare(Configuration.Topology next) throws IOException;
+    }
+
     private final FileLoader loader;
     private final Configuration running;
     private final StoreManager stores;
     private final Consumer<Duration> snapshotDelay;
     private final Consumer<Configuration.Log> logging;
+    private final LoginLoader logins;
     private Configuration latest;
 
     /**
@@ -44,12 +57,14 @@ public final class FileReload implements Reload {
             Configuration running,
             StoreManager stores,
             Consumer<Duration> snapshotDelay,
-            Consumer<Configuration.Log> logging) {
+            Consumer<Configuration.Log> logging,
+            LoginLoader logins) {
         this.loader = loader;
         this.running = running;
         this.stores = stores;
         this.snapshotDelay = snapshotDelay;
         this.logging = logging;
+        this.logins = logins;
         this.latest = running;
     }
 
@@ -62,7 +77,12 @@ public final class FileReload implements Reload {
             e.problems().forEach(problem -> LOG.error("Configuration not reloaded: {}", problem));
             throw e;
         }
+        Runnable useLogins = logins.prepare(next.topology());
         List<String> applied = new ArrayList<>(stores.apply(next.stores()));
+        useLogins.run();
+        if (!next.topology().hasSameLogins(latest.topology())) {
+            applied.add("database logins changed");
+        }
         Duration delay = next.snapshot().afterFailover();
         if (!delay.equals(latest.snapshot().afterFailover())) {
             snapshotDelay.accept(delay);

@@ -149,6 +149,7 @@ public final class TestNode implements AutoCloseable {
                 new Topology.Settings(
                         "dc1",
                         probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
+                        () -> probe == null ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
                         alias -> new ReplicationLogin("repl", "secret"),
                         Duration.ofSeconds(1),
                         Duration.ZERO,

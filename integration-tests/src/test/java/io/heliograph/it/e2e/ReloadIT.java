@@ -12,6 +12,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.watch.KeyWatcher;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -136,6 +137,53 @@ class ReloadIT {
             assertThat(texts(done.path("needsRestart"))).containsExactly("group");
             assertThat(node.requireStatus().path("group").asText()).isEqualTo("orders");
         }
+    }
+
+    @Test
+    void when_a_database_login_is_added_changed_or_removed_then_a_reload_applies_it() throws Exception {
+        try (MariaDbReplicas databases = MariaDbReplicas.start(2);
+                HeliographGroup group = HeliographGroup.builder().nodes("dc1").start()) {
+            HeliographNode node = group.awaitLeader();
+            group.awaitNewestFormats();
+            String master = databases.server(1).address();
+            node.put(
+                            "/v1/clusters/orders",
+                            Map.of(
+                                    "master",
+                                    master,
+                                    "servers",
+                                    List.of(master, databases.server(2).address())))
+                    .orThrow();
+            ObjectNode without = file(node);
+            ObjectNode with = without.deepCopy();
+            ObjectNode login = JSON.valueToTree(MariaDbReplicas.login(MariaDbReplicas.MONITOR));
+            with.withObject("/topology").set("mysql", login.deepCopy().put("user", "unknown"));
+
+            write(node, with);
+            assertThat(applied(node)).containsExactly("database logins changed");
+            awaitCondition(node, "master-probe-failed");
+
+            with.withObject("/topology").set("mysql", login);
+            write(node, with);
+            assertThat(node.post("/v1/reload", Map.of()).orThrow().path("needsRestart"))
+                    .isEmpty();
+            awaitCondition(node, "none");
+            assertThat(applied(node)).isEmpty();
+
+            write(node, without);
+            applied(node);
+            awaitCondition(node, "no-monitoring-quorum");
+            assertThat(node.log()).doesNotContain(" ERROR ");
+        }
+    }
+
+    private static void awaitCondition(HeliographNode node, String condition) {
+        await().atMost(DataCentres.SOON).untilAsserted(() -> {
+            JsonNode topology = node.get("/v1/clusters/orders/topology").body();
+            assertThat(topology.path("condition").asText())
+                    .as(topology.toString())
+                    .isEqualTo(condition);
+        });
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,7 @@ final class Context {
 
     private List<Effect> effects = new ArrayList<>();
     private Now now = new Now(new Moment(0), Instant.EPOCH);
+    private Set<Monitoring.Kind> kinds = Set.of();
     private long lastId;
     private long leaderTerm;
     private int voters = 1;
@@ -83,6 +86,15 @@ final class Context {
     void setLeadership(Event.LeadershipChanged change) {
         leaderTerm = change.leaderTerm();
         voters = change.voters();
+    }
+
+    /** The types of database that this node has a login for. */
+    Set<Monitoring.Kind> kinds() {
+        return kinds;
+    }
+
+    void setKinds(Set<Monitoring.Kind> next) {
+        kinds = Set.copyOf(next);
     }
 
     /** 0 if this node does not lead. */

@@ -58,7 +58,7 @@ public final class Controller {
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * @param kinds the types of database that this node has a login for
+     * @param kinds the types of database that this node has a login for, until an {@link Event.LoginsChanged}
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks those that are configured on this node
@@ -120,6 +120,7 @@ public final class Controller {
     public Controller(Supplier<ReplicatedState> state, Settings settings) {
         this.settings = settings;
         this.context = new Context(state, settings.node());
+        context.setKinds(settings.kinds());
         this.probes = new ProbeScheduler(context, settings, this::onProbe);
         this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumRound);
     }
@@ -148,6 +149,9 @@ public final class Controller {
         }
         if (event instanceof Event.Tick) {
             wakeAt = null;
+        } else if (event instanceof Event.LoginsChanged logins) {
+            context.setKinds(logins.kinds());
+            clusters.values().forEach(entry -> update(entry, entry.cluster));
         } else if (event instanceof Event.ConnectionLost lost) {
             probes.onConnectionLost(lost.server());
         } else if (event instanceof Event.Request request) {
@@ -194,7 +198,7 @@ public final class Controller {
                 show(entry);
             }
         }
-        if (context.isLeader() && !settings.kinds().contains(Monitoring.Kind.MYSQL) && context.hasCome(transferAt)) {
+        if (context.isLeader() && !context.kinds().contains(Monitoring.Kind.MYSQL) && context.hasCome(transferAt)) {
             context.state().clusters().toReconcile().stream().findFirst().ifPresent(cluster -> {
                 transferAt = context.moment().plus(TRANSFER_INTERVAL);
                 context.log(
@@ -275,7 +279,7 @@ public final class Controller {
                 .min()
                 .orElse(Long.MAX_VALUE);
         Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
-        if (kind != Monitoring.Kind.MYSQL || !settings.kinds().contains(kind)) {
+        if (kind != Monitoring.Kind.MYSQL || !context.kinds().contains(kind)) {
             closeController(entry);
         } else if (entry.controller == null) {
             entry.controller = new ClusterController(alias, context, probes, settings);

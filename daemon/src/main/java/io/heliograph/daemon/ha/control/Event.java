@@ -1,7 +1,9 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.net.HostPort;
+import java.util.Set;
 
 /** An input of {@link Controller#step}. */
 public sealed interface Event {
@@ -17,6 +19,9 @@ public sealed interface Event {
      * @param voters number of members with a vote
      */
     record LeadershipChanged(long leaderTerm, int voters) implements Event {}
+
+    /** A reload has changed the types of database that this node has a login for. */
+    record LoginsChanged(Set<Monitoring.Kind> kinds) implements Event {}
 
     /** The server has closed the monitoring connection. */
     record ConnectionLost(HostPort server) implements Event {}

@@ -206,7 +206,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** Call for a monitored cluster that is new or has changed. */
     void update(RegisteredCluster next) {
         Monitoring monitoring = next.monitoring().orElseThrow();
-        if (!settings.kinds().contains(monitoring.kind())) {
+        if (!context.kinds().contains(monitoring.kind())) {
             remove(next.alias());
             return;
         }
@@ -562,7 +562,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 .map(target -> target.address)
                 .collect(Collectors.toSet());
         return new Report(
-                settings.kinds(),
+                context.kinds(),
                 differences,
                 changed,
                 named,

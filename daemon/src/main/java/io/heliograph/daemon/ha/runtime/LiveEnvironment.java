@@ -97,7 +97,7 @@ final class LiveEnvironment implements AutoCloseable {
         Controller controller = new Controller(
                 state,
                 new Controller.Settings(
-                        Set.copyOf(settings.probes().keySet()),
+                        settings.kinds().get(),
                         settings.replicaInterval(),
                         settings.blankAfter(),
                         settings.hooks().keySet(),

@@ -64,7 +64,9 @@ public final class ReparentPlanner {
     private final Executor threads;
 
     ReparentPlanner(Topology topology, Topology.Settings settings, Supplier<ReplicatedState> state, Executor threads) {
-        this.probe = settings.probes().get(Monitoring.Kind.MYSQL);
+        this.probe = topology.kinds().contains(Monitoring.Kind.MYSQL)
+                ? settings.probes().get(Monitoring.Kind.MYSQL)
+                : null;
         this.topology = topology;
         this.state = state;
         this.replication = settings.replication();

@@ -4,6 +4,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.control.Event;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -46,7 +47,8 @@ import org.jspecify.annotations.Nullable;
 public final class Topology implements AutoCloseable {
 
     /** @param dataCentre of this node
-     * @param probes connections to database servers by type; this node does not probe clusters of other types
+     * @param probes connections to database servers by type
+     * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of other types
      * @param replication the replication user for a cluster's alias; null for none
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
@@ -55,6 +57,7 @@ public final class Topology implements AutoCloseable {
     public record Settings(
             String dataCentre,
             Map<Monitoring.Kind, DatabaseProbe> probes,
+            Supplier<Set<Monitoring.Kind>> kinds,
             Function<String, @Nullable ReplicationLogin> replication,
             Duration replicaInterval,
             Duration blankAfter,
@@ -121,7 +124,12 @@ public final class Topology implements AutoCloseable {
 
     /** Types of database that this node has a login for. */
     public Set<Monitoring.Kind> kinds() {
-        return settings.probes().keySet();
+        return settings.kinds().get();
+    }
+
+    /** Starts or stops monitoring after a reload has changed {@link #kinds}. Does not block. */
+    public void onLoginsChanged() {
+        loop.post(new Event.LoginsChanged(kinds()));
     }
 
     public boolean isConfigured(Hook hook) {

@@ -43,7 +43,14 @@ class LeaderWithoutLoginTest {
                 node.state.machine(),
                 node.masters,
                 new Topology.Settings(
-                        "dc1", probes, alias -> null, Duration.ofSeconds(1), Duration.ZERO, Map.of(), Duration.ZERO),
+                        "dc1",
+                        probes,
+                        probes::keySet,
+                        alias -> null,
+                        Duration.ofSeconds(1),
+                        Duration.ZERO,
+                        Map.of(),
+                        Duration.ZERO),
                 new NamedServers(node.state.machine()::state),
                 cluster -> List.of(),
                 List::of);

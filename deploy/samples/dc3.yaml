@@ -16,6 +16,12 @@ http:
   tls: { certificate: node.pem, key: node.key }
   auth: { tokens-file: tokens.yaml }
 
+# The logins for MySQL and MariaDB servers. "heliograph doctor ALIAS --sql" creates these users.
+topology:
+  mysql: { user: heliograph_monitor, password-file: monitor.password }
+  admin: { user: heliograph_admin, password-file: admin.password }
+  replication: { user: heliograph_repl, password-file: replication.password }
+
 # The stores of this data centre. Each node also has an SQLite store, "internal".
 stores:
 # - { name: consul, type: consul, url: "http://127.0.0.1:8500", token-file: consul.token }

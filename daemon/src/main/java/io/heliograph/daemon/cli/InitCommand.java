@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Deployment.Node;
 import io.heliograph.daemon.node.DiskFailure;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "init",
         description = {
-            "Create the certificates, tokens and node configurations of a group.",
+            "Create the certificates, tokens, database logins and configurations of a group.",
             "Creates only what is missing. To add a node, repeat the command with all nodes and the new one."
         },
         footer = "heliograph init --group production dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
@@ -52,6 +53,25 @@ final class InitCommand extends CliCommand {
             description = "Data directory on each node; default: ${DEFAULT-VALUE}")
     String dataDir = "/var/lib/heliograph";
 
+    @Option(
+            names = "--database-ca",
+            paramLabel = "FILE",
+            description =
+                    "CA of the database servers' certificates (PEM). Without it, database connections have no TLS.")
+    @Nullable
+    Path databaseCa;
+
+    @Option(
+            names = "--trust-server-keys",
+            description =
+                    "Let the nodes log in to MySQL without TLS. Use it on trusted networks only; MariaDB does not need it.")
+    boolean trustsServerKeys;
+
+    @Option(
+            names = "--configure-cli",
+            description = "Copy the command line's settings, with the admin token, to ~/.config/heliograph.")
+    boolean configuresCli;
+
     @Option(names = "--renew", description = "Renew the certificates of existing nodes.")
     boolean renew;
 
@@ -68,9 +88,14 @@ final class InitCommand extends CliCommand {
         Deployment deployment;
         List<Node> created;
         try {
-            deployment = Deployment.of(group, nodes, dataDir);
+            deployment =
+                    Deployment.of(group, nodes, dataDir, new Deployment.DatabaseTrust(databaseCa, trustsServerKeys));
+            Path settings = configuresCli ? settingsDirectory(target.resolve(Deployment.CLI)) : null;
             DiskFailure.probe(target, (nodes.size() + 1) * BYTES_PER_NODE);
             created = deployment.write(target, renew);
+            if (settings != null) {
+                Deployment.copyCliFiles(target, settings);
+            }
         } catch (IllegalArgumentException | ConfigurationException e) {
             throw CliException.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
@@ -87,6 +112,22 @@ final class InitCommand extends CliCommand {
                     + (renew ? ", renewed all certificates" : ""));
             next.forEach(line -> printLine("  " + line));
         });
+    }
+
+    /** The user's settings directory; refuses one with the settings of another group. */
+    private Path settingsDirectory(Path cli) throws IOException {
+        Path file = console()
+                .environment()
+                .settingsFile()
+                .orElseThrow(() -> CliException.usage("--configure-cli needs the variable HOME or XDG_CONFIG_HOME"));
+        Path installedCa = file.resolveSibling("ca.pem");
+        Path ownCa = cli.resolve("ca.pem");
+        if (Files.exists(file)
+                && !(Files.exists(installedCa) && Files.exists(ownCa) && Files.mismatch(installedCa, ownCa) < 0)) {
+            throw CliException.refused(
+                    file + " has the settings of another group; move its directory away, or omit --configure-cli");
+        }
+        return file.resolveSibling(".").normalize();
     }
 
     /** The next commands, each with a comment. */

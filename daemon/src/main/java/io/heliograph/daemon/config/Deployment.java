@@ -7,11 +7,13 @@ import io.heliograph.daemon.auth.SecretHash;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.kv.Limits;
+import io.heliograph.kv.Pem;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -24,23 +26,35 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a secure group: a CA, tokens, and for each node a certificate and a complete configuration.
+ * The files of a secure group: a CA, tokens, database passwords, and for each node a certificate and a complete configuration.
  *
  * @param group name of the group
  * @param nodes all nodes of the group
  * @param dataDir {@code node.data-dir} of each node
+ * @param databases how new nodes verify database servers
  */
-public record Deployment(String group, List<Node> nodes, String dataDir) {
+public record Deployment(String group, List<Node> nodes, String dataDir, DatabaseTrust databases) {
 
     /** Directory of the files for the command line of an administrator. */
     public static final String CLI = "cli";
 
+    /** The files with the passwords of the three database users, in {@link #CLI} and in the directory of each node. */
+    private static final List<String> PASSWORDS = List.of("monitor.password", "admin.password", "replication.password");
+
+    private static final String DATABASE_CA = "database-ca.pem";
     private static final String TOKENS = "tokens.yaml";
     private static final String CONFIGURATION = "heliograph.yaml";
     private static final Pattern NODE =
             Pattern.compile("([A-Za-z0-9_-]{1,59})=([^:,\\[\\]]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}),([0-9]{1,5}))?");
+
+    /**
+     * @param ca a PEM file with the CA of the servers' certificates; null for connections without TLS
+     * @param trustsServerKeys {@code topology.mysql.trust-server-keys}
+     */
+    public record DatabaseTrust(@Nullable Path ca, boolean trustsServerKeys) {}
 
     /**
      * @param raft address for Raft connections
@@ -89,8 +103,15 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
      * @param nodes each as {@link Node#parse} reads it
      * @throws IllegalArgumentException with one line that names the problem
      */
-    public static Deployment of(String group, List<String> nodes, String dataDir) {
+    public static Deployment of(String group, List<String> nodes, String dataDir, DatabaseTrust databases) {
         Limits.checkName("--group", group);
+        if (databases.ca() != null) {
+            try {
+                Pem.certificates(databases.ca());
+            } catch (IOException e) {
+                throw new IllegalArgumentException("--database-ca: " + e.getMessage(), e);
+            }
+        }
         List<Node> parsed = nodes.stream().map(Node::parse).toList();
         Set<Object> taken = new HashSet<>(Set.of(CLI));
         for (Node node : parsed) {
@@ -102,7 +123,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
                 }
             }
         }
-        return new Deployment(group, parsed, dataDir);
+        return new Deployment(group, parsed, dataDir, databases);
     }
 
     /**
@@ -126,6 +147,14 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
         if (isNew && existingNodes(directory).findAny().isPresent()) {
             throw new NoSuchFileException(tokensFile + ", the tokens of the existing nodes; restore it");
         }
+        Path cli = directory.resolve(CLI);
+        boolean addsNode = existingNodes(directory).count() < nodes.size();
+        for (String name : PASSWORDS) {
+            if (!isNew && addsNode && !Files.exists(cli.resolve(name))) {
+                throw new NoSuchFileException(
+                        cli.resolve(name) + ", a database password; copy it from an existing node");
+            }
+        }
         createDirectory(directory);
         CertificateAuthority ca = CertificateAuthority.open(caFile);
         Map<String, Token> tokens = new TreeMap<>(known.tokens());
@@ -140,8 +169,10 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
                 created.add(node);
             }
         }
-        Path cli = directory.resolve(CLI);
         createDirectory(cli);
+        for (String name : isNew ? PASSWORDS : List.<String>of()) {
+            SecretFileWriter.write(cli.resolve(name), generatePassword() + "\n");
+        }
         // only for a new group: in an existing one, a missing token was revoked
         for (Role role : isNew ? List.of(Role.ADMIN, Role.WRITE, Role.READ) : List.<Role>of()) {
             String secret = SecretHash.generate();
@@ -166,9 +197,39 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
             TokensFile.write(tokensFile, all);
         }
         for (Node node : created) {
-            Files.writeString(directory.resolve(node.id()).resolve(CONFIGURATION), configuration(node));
+            Path files = directory.resolve(node.id());
+            for (String name : PASSWORDS) {
+                SecretFileWriter.write(files.resolve(name), Files.readString(cli.resolve(name)));
+            }
+            if (databases.ca() != null) {
+                Files.copy(databases.ca(), files.resolve(DATABASE_CA), StandardCopyOption.REPLACE_EXISTING);
+            }
+            Files.writeString(files.resolve(CONFIGURATION), configuration(node));
         }
         return created;
+    }
+
+    /**
+     * 144 random bits. MySQL limits a replication password to 32 characters (manual, "CHANGE REPLICATION SOURCE TO"). The suffix has one
+     * character of each class that the password validation plugins require.
+     */
+    private static String generatePassword() {
+        return SecretHash.generate().substring(0, 24) + "Aa1_";
+    }
+
+    /**
+     * Copies the files in {@link #CLI} of a group's directory to the user's settings directory, which is created if necessary.
+     *
+     * @throws IOException if a file cannot be read or written; the call can be repeated
+     */
+    public static void copyCliFiles(Path directory, Path settings) throws IOException {
+        Files.createDirectories(settings);
+        try (Stream<Path> files = Files.list(directory.resolve(CLI))) {
+            // sorted, so that cli.yaml never exists without ca.pem, which identifies the group
+            for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+                SecretFileWriter.write(settings.resolve(file.getFileName()), Files.readAllBytes(file));
+            }
+        }
     }
 
     /** Rejects a directory in which another user could have planted a CA that every node would then trust. */
@@ -242,6 +303,12 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
                  tls: { certificate: node.pem, key: node.key }
                  auth: { tokens-file: tokens.yaml }
 
+               # The logins for MySQL and MariaDB servers. "heliograph doctor ALIAS --sql" creates these users.
+               topology:
+                 mysql: { user: heliograph_monitor, password-file: monitor.password%s }
+                 admin: { user: heliograph_admin, password-file: admin.password }
+                 replication: { user: heliograph_repl, password-file: replication.password }
+
                # The stores of this data centre. Each node also has an SQLite store, "internal".
                stores:
                # - { name: consul, type: consul, url: "http://127.0.0.1:8500", token-file: consul.token }
@@ -255,6 +322,8 @@ public record Deployment(String group, List<Node> nodes, String dataDir) {
                         quoted(dataDir),
                         self.listen(self.raft()),
                         members.stripTrailing() + "\n",
-                        self.listen(self.http()));
+                        self.listen(self.http()),
+                        (databases.ca() == null ? "" : ", ca: " + DATABASE_CA)
+                                + (databases.trustsServerKeys() ? ", trust-server-keys: true" : ""));
     }
 }

@@ -111,7 +111,13 @@ class InitCommandTest {
         for (String each : List.of("", "dc1", "cli")) {
             assertThat(modeOf(each)).isEqualTo("rwx------");
         }
-        for (String each : List.of("ca.p12", "dc1/node.key", "dc1/tokens.yaml", "cli/admin.token")) {
+        for (String each : List.of(
+                "ca.p12",
+                "dc1/node.key",
+                "dc1/tokens.yaml",
+                "cli/admin.token",
+                "cli/admin.password",
+                "dc1/admin.password")) {
             assertThat(modeOf(each)).isEqualTo("rw-------");
         }
     }
@@ -136,6 +142,68 @@ class InitCommandTest {
         assertThat(directory().resolve("dc3/tokens.yaml"))
                 .hasSameTextualContentAs(directory().resolve("dc1/tokens.yaml"));
         assertThat(load("dc3").raft().members()).hasSize(3);
+    }
+
+    @Test
+    void when_a_node_is_added_then_it_gets_the_database_passwords_of_the_group() throws Exception {
+        init("dc1=10.0.1.5");
+        String before = read("cli/admin.password");
+
+        init("dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        for (String id : List.of("dc1", "dc2")) {
+            Configuration.Topology logins = load(id).topology();
+            assertThat(logins.mysql().passwordFile()).hasContent(read("cli/monitor.password"));
+            assertThat(logins.admin().passwordFile()).hasContent(before);
+            assertThat(logins.replication().passwordFile()).hasContent(read("cli/replication.password"));
+            assertThat(logins.mysql().trustServerKeys()).isFalse();
+        }
+        assertThat(read("cli/replication.password")).hasSizeBetween(24, 32).isNotEqualTo(before);
+
+        Files.delete(directory().resolve("cli/admin.password"));
+        init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5")
+                .expectFailure(ExitCodes.REFUSED, "admin.password", "copy it from an existing node");
+        assertThat(directory().resolve("dc3")).doesNotExist();
+    }
+
+    @Test
+    void when_the_trust_in_database_servers_is_given_then_new_nodes_get_it() throws Exception {
+        init("--trust-server-keys", "dc1=10.0.1.5");
+        Path ca = directory().resolve("cli/ca.pem");
+
+        init("--database-ca", ca.toString(), "dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        assertThat(load("dc1").topology().mysql().trustServerKeys()).isTrue();
+        assertThat(load("dc2").topology().mysql().ca())
+                .hasParentRaw(directory().resolve("dc2"))
+                .hasSameTextualContentAs(ca);
+    }
+
+    @Test
+    void when_the_database_ca_is_not_a_certificate_then_nothing_is_written() throws Exception {
+        Path ca = Files.writeString(parent.resolve("ca.pem"), "garbage");
+
+        init("--database-ca", ca.toString(), "dc1=10.0.1.5").expectFailure(ExitCodes.USAGE, "--database-ca: ");
+
+        assertThat(directory()).doesNotExist();
+    }
+
+    @Test
+    void when_the_cli_is_configured_then_only_the_same_group_can_replace_its_settings() throws Exception {
+        Map<String, String> home = Map.of("HOME", parent.toString());
+        Path settings = parent.resolve(".config/heliograph");
+        String[] init = {"init", "--configure-cli", "--group=orders", "--directory=" + directory(), "dc1=10.0.1.5"};
+        assertThat(Run.with(home, init).exitCode()).isZero();
+        assertThat(Run.with(home, init).exitCode()).isZero();
+
+        Path other = parent.resolve("other");
+        Run.with(home, "init", "--configure-cli", "--group=other", "--directory=" + other, "dc1=10.0.1.6")
+                .expectFailure(ExitCodes.REFUSED, "has the settings of another group");
+
+        assertThat(other).doesNotExist();
+        assertThat(settings.resolve("cli.yaml")).content().contains("10.0.1.5");
+        assertThat(settings.resolve("admin.token")).hasContent(read("cli/admin.token"));
+        assertThat(modeOf("../.config/heliograph/admin.token")).isEqualTo("rw-------");
     }
 
     @Test

@@ -145,7 +145,8 @@ class InitializedNodeTest {
         assertThat(
                         done(
                                 "cluster configure stock --prefer none --no-same-dc-only --max-data-loss none --server 127.0.0.37:1@none"))
-                .endsWith("monitoring: 127.0.0.36:1@dc1, 127.0.0.37:1 (mysql)\nautomatic failover: off\n");
+                .contains(
+                        "monitoring: 127.0.0.36:1@dc1, 127.0.0.37:1 (mysql)\nautomatic failover: off\nfailover readiness");
         assertThat(done("cluster configure stock --no-monitor")).contains("monitoring: off");
     }
 }

@@ -75,8 +75,15 @@ final class HeliographPractice implements Practice {
         this.reparents = reparents;
         this.centres = centres;
         Path files = directory.path().resolve("deployment");
-        List<String> init = new ArrayList<>(
-                List.of("init", "--group", "traffic", "--directory", files.toString(), "--data-dir", "data"));
+        List<String> init = new ArrayList<>(List.of(
+                "init",
+                "--group",
+                "traffic",
+                "--directory",
+                files.toString(),
+                "--data-dir",
+                "data",
+                "--trust-server-keys"));
         centres.forEach(centre -> init.add(centre + "=" + DataCentre.host(centre.number())));
         CliResult result = Distribution.cli(init);
         if (result.exitCode() != 0) {
@@ -89,15 +96,20 @@ final class HeliographPractice implements Practice {
                 .build();
         for (DataCentre centre : centres) {
             Path own = files.resolve(centre.toString());
+            Path file = own.resolve("heliograph.yaml");
             Files.writeString(own.resolve("observe"), "observe\n");
+            // the servers of this run have one account for all three logins
+            Files.writeString(
+                    file,
+                    Files.readString(file)
+                            .replaceAll(
+                                    "user: heliograph_\\w+, password-file: [\\w.]+",
+                                    "user: helio, password-file: observe"));
             // the list of stores is the last section of the file
             Files.writeString(
-                    own.resolve("heliograph.yaml"),
+                    file,
                     """
                     - { name: consul, type: consul, url: "%s", timeout: 2s%s }
-                    topology:
-                      mysql: { user: helio, password-file: observe, trust-server-keys: true }
-                      replication: { user: helio, password-file: observe }
                     """
                             .formatted(
                                     centre.consul().url(),
@@ -106,11 +118,7 @@ final class HeliographPractice implements Practice {
                                             : ""),
                     StandardOpenOption.APPEND);
             List<String> command = new ArrayList<>(centre.inside());
-            command.addAll(List.of(
-                    Distribution.script().toString(),
-                    "server",
-                    "--config",
-                    own.resolve("heliograph.yaml").toString()));
+            command.addAll(List.of(Distribution.script().toString(), "server", "--config", file.toString()));
             nodes.put(centre.number(), new ProcessHost(TestDirectory.create("node-" + centre), command));
         }
         List<String> bootstrap = new ArrayList<>(centres.get(0).inside());

@@ -11,7 +11,7 @@ import java.util.Map;
  * @param verifiedRuns for each replica, the {@link KnownServer#run} in which it was seen to hold everything that it had acknowledged
  *     before. A restart can discard the relay log, so that a new run must be verified again
  * @param excluded replicas whose ACKs were stopped for their maintenance, and that hold no acknowledged write alone; sorted
- * @param restarting replicas whose receiver the leader restarts to turn their ACKs on or off. If that is interrupted, any leader starts the
+ * @param restarting replicas whose receiver is restarted to change its settings, such as its ACKs. If that is interrupted, any leader starts the
  *     receiver again. It leaves other stopped receivers alone; sorted
  */
 public record AckState(Map<HostPort, String> verifiedRuns, List<HostPort> excluded, List<HostPort> restarting) {

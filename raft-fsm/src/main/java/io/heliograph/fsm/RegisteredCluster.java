@@ -63,9 +63,9 @@ public record RegisteredCluster(
         return reparentOrNull != null && reparentOrNull.phase() != Reparent.Phase.DONE;
     }
 
-    /** Whether the leader manages its servers: a reparent is running, or automatic failover is on or suspended. */
+    /** Whether the leader manages its servers: a reparent is running, automatic failover is on or suspended, or a replica is restarted for it. */
     public boolean needsReconciling() {
-        return isReparenting() || policy.isEnabled();
+        return isReparenting() || policy.isEnabled() || !acks().restarting().isEmpty();
     }
 
     /** Returns the semi-sync settings that the leader maintains on the servers, without the replicas that are excluded for maintenance. */

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import io.heliograph.daemon.cli.terminal.CliException;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -46,8 +47,9 @@ final class ClusterConfigureCommand extends WriteCommand {
     @Option(
             names = "--auto-failover",
             negatable = true,
-            description = "Fail over automatically when the master is dead. Needs semi-synchronous replication, or"
-                    + " --max-data-loss.")
+            description =
+                    "Fail over automatically when the master is dead. Sets the dynamic variables for that, and turns"
+                            + " semi-synchronous replication on unless there is a --max-data-loss.")
     @Nullable
     Boolean autoFailover;
 
@@ -99,6 +101,12 @@ final class ClusterConfigureCommand extends WriteCommand {
             names = "--force",
             description = "Enable automatic failover despite the problems that are marked with --force.")
     boolean force;
+
+    /** Enabling automatic failover restarts the replicas' receivers one by one. */
+    @Override
+    Duration requestTimeout() {
+        return Duration.ofMinutes(1);
+    }
 
     @Override
     public Integer call() {

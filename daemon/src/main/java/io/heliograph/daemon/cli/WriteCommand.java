@@ -34,6 +34,11 @@ abstract class WriteCommand extends ClientCommand {
                             + " after it, the write is still committed and the exit code is 0.")
     Wait wait = Wait.committed;
 
+    /** How long the commit may take, unless {@code --timeout} is given. */
+    Duration requestTimeout() {
+        return DEFAULT_TIMEOUT;
+    }
+
     /** Sends a write and prints the response, with the state of delivery if {@code --wait} requests it. */
     int write(String method, String path, String body) {
         return write(method, path, Map.of(), body);
@@ -44,7 +49,7 @@ abstract class WriteCommand extends ClientCommand {
      */
     int write(String method, String path, Map<String, String> query, String body) {
         if (wait == Wait.committed) {
-            print(send(api(), method, path + text(query), body, "waiting for a quorum")
+            print(send(api(timeoutOr(requestTimeout())), method, path + text(query), body, "waiting for a quorum")
                     .body());
             return ExitCodes.DONE;
         }
@@ -53,7 +58,7 @@ abstract class WriteCommand extends ClientCommand {
         all.put("wait", wait.name());
         all.put("timeout", Durations.text(limit));
         String task = "waiting for delivery (" + wait + "), at most " + Durations.text(limit);
-        ApiClient.Response response = send(api(limit.plus(DEFAULT_TIMEOUT)), method, path + text(all), body, task);
+        ApiClient.Response response = send(api(limit.plus(requestTimeout())), method, path + text(all), body, task);
         print(response.body());
         if (!isJson()) {
             printDelivered(response.body());
@@ -88,6 +93,7 @@ abstract class WriteCommand extends ClientCommand {
 
     /** Prints the revision, the keys, and the resulting state of the cluster if the response has it. */
     void printWrite(JsonNode response) {
+        ApiClient.strings(response.path("serverChanges")).forEach(this::printLine);
         boolean changed = response.path("changed").asBoolean();
         // a change of settings writes no keys, and so has no revision of its own
         boolean isSetting = response.has("cluster") && response.path("entries").isEmpty();

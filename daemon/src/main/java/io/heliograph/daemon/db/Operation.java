@@ -60,6 +60,19 @@ public sealed interface Operation<T> {
      */
     record StartReplication(boolean sendsAcks) implements Operation<Boolean> {}
 
+    /**
+     * Shortens a long net timeout. On a replica, whose threads must both be running, it restarts the receiver, so that the settings take
+     * effect. Once it has stopped the receiver, it starts replication again even if a statement fails.
+     *
+     * @param sendsAcks whether to enable semi-sync ACKs; false leaves the setting as it is
+     * @param setsHeartbeat whether to set the heartbeat period to half the net timeout. MariaDB discards its relay log for that, so the
+     *     operation fails unless the applier drains it within three seconds
+     */
+    record ConfigureReplica(boolean sendsAcks, boolean setsHeartbeat) implements Operation<Boolean> {}
+
+    /** Makes the commits of a master wait for semi-sync ACKs, with the settings of {@link Promote}, in one statement. */
+    record ConfigureMaster(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}
+
     /** Sets whether the commits of a master wait for semi-sync ACKs. */
     record SetSemiSync(boolean isEnabled) implements Operation<Boolean> {}
 

@@ -66,6 +66,10 @@ public record ServerStatus(
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
     public static final int MAX_NET_TIMEOUT_SECONDS = 10;
+    /** The {@code replica_net_timeout} that replaces a longer one. */
+    private static final int NET_TIMEOUT_SECONDS = 4;
+    /** The key in {@link #settings} for a replica's heartbeat period in seconds. Only MariaDB's replication status has it. */
+    public static final String HEARTBEAT_PERIOD = "heartbeat_period";
 
     /**
      * Clients whose writes hang on a reachable server.
@@ -370,6 +374,63 @@ public record ServerStatus(
 
     private boolean waitsWithoutReplicas() {
         return isOn(settings.getOrDefault(waitNoReplicaVariable(), "1"));
+    }
+
+    /** The assignments of global variables that make this server a semi-sync master, in the order in which to make them. */
+    public List<String> masterAssignments(int acks, long timeoutMillis) {
+        List<String> assignments = new ArrayList<>();
+        if (isSemiSyncReplica()) {
+            assignments.add(semiSyncVariable(false, "enabled") + " = 0");
+        }
+        assignments.add(semiSyncVariable(true, "timeout") + " = " + timeoutMillis);
+        if (!"AFTER_SYNC".equals(settings.getOrDefault(semiSyncVariable(true, "wait_point"), "AFTER_SYNC"))) {
+            assignments.add(semiSyncVariable(true, "wait_point") + " = AFTER_SYNC");
+        }
+        if (!waitsWithoutReplicas()) {
+            assignments.add(waitNoReplicaVariable() + " = ON");
+        }
+        if (acks != requiredAcks()) {
+            assignments.add(ackCountVariable() + " = " + acks);
+        }
+        assignments.add(semiSyncVariable(true, "enabled") + " = 1");
+        return assignments;
+    }
+
+    /** The assignments of global variables that it lacks as a replica for automatic failover. */
+    public List<String> replicaAssignments(boolean sendsAcks) {
+        List<String> assignments = new ArrayList<>();
+        if (sendsAcks && !isSemiSyncReplica()) {
+            assignments.add(semiSyncVariable(false, "enabled") + " = 1");
+        }
+        if (hasLongNetTimeout()) {
+            assignments.add(netTimeoutVariable() + " = " + NET_TIMEOUT_SECONDS);
+        }
+        return assignments;
+    }
+
+    /**
+     * Whether this replica, with its {@link #replicaAssignments}, would time out between two heartbeats of an idle master. A new net timeout
+     * does not change the period (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement").
+     *
+     * @param ifUnknown the result if the server does not report the period
+     */
+    public boolean hasSlowHeartbeat(boolean ifUnknown) {
+        String period = settings.getOrDefault(HEARTBEAT_PERIOD, "");
+        if (!period.matches("\\d+(\\.\\d+)?")) {
+            return ifUnknown;
+        }
+        double seconds = Double.parseDouble(period);
+        return seconds == 0 || seconds >= shortNetTimeoutSeconds();
+    }
+
+    /** The option of {@code CHANGE MASTER} for a heartbeat period that suits the {@link #replicaAssignments}. */
+    public String heartbeatOption() {
+        int timeout = shortNetTimeoutSeconds();
+        return (isMariaDb() ? "master_" : "source_") + HEARTBEAT_PERIOD + " = " + (timeout < 2 ? "0.5" : timeout / 2);
+    }
+
+    private int shortNetTimeoutSeconds() {
+        return hasLongNetTimeout() ? NET_TIMEOUT_SECONDS : netTimeoutSeconds();
     }
 
     /** Computes {@link #failoverWarnings} for the server's current role. */

@@ -21,6 +21,7 @@ public sealed interface WriteOutcome {
      * @param deleted the deleted keys
      * @param heads the write sets that stores must hold before the write counts as delivered: head key to revision
      * @param warnings one line each: what an operator should check, although the write is committed
+     * @param serverChanges one line each: what the request has set on database servers
      */
     record Committed(
             Revision revision,
@@ -28,18 +29,29 @@ public sealed interface WriteOutcome {
             List<Entry> entries,
             List<String> deleted,
             Map<String, Revision> heads,
-            List<String> warnings)
+            List<String> warnings,
+            List<String> serverChanges)
             implements WriteOutcome {
+
+        /** A write that has changed no database server. */
+        public Committed(
+                Revision revision,
+                boolean changed,
+                List<Entry> entries,
+                List<String> deleted,
+                Map<String, Revision> heads,
+                List<String> warnings) {
+            this(revision, changed, entries, deleted, heads, warnings, List.of());
+        }
 
         /** Returns a copy with additional warnings. */
         public Committed with(List<String> more) {
-            return new Committed(
-                    revision,
-                    changed,
-                    entries,
-                    deleted,
-                    heads,
-                    Stream.concat(warnings.stream(), more.stream()).toList());
+            List<String> all = Stream.concat(warnings.stream(), more.stream()).toList();
+            return new Committed(revision, changed, entries, deleted, heads, all, serverChanges);
+        }
+
+        public Committed withServerChanges(List<String> changes) {
+            return new Committed(revision, changed, entries, deleted, heads, warnings, changes);
         }
     }
 

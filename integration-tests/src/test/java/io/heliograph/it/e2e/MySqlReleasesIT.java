@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One node and three semi-synchronous MySQL servers, with their default applier threads and retry count. */
+/** One node and three MySQL servers with the semi-sync plugins, and otherwise with their default replication settings. */
 @Tag("standalone")
 class MySqlReleasesIT {
 
@@ -65,6 +65,11 @@ class MySqlReleasesIT {
             await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
                             CLUSTER, Map.of("autoFailover", true))
                     .orThrow());
+            for (MySqlServer replica : servers.subList(1, 3)) {
+                assertThat(replica.query("select concat(@@replica_net_timeout, ' ', heartbeat_interval)"
+                                + " from performance_schema.replication_connection_configuration"))
+                        .isEqualTo("4 2");
+            }
 
             node.post(CLUSTER + "/switchover", Map.of("candidate", second.address()))
                     .orThrow();
@@ -241,18 +246,13 @@ class MySqlReleasesIT {
 
     private void startServers(Release release) throws SQLException {
         servers = Concurrently.start(IntStream.rangeClosed(1, 3)
-                .<Supplier<MySqlServer>>mapToObj(id -> () -> MySqlServer.start(
-                        release,
-                        "--server-id=" + id,
-                        "--replica-net-timeout=4",
-                        "--read-only=0",
-                        release.semiSyncPlugins()))
+                .<Supplier<MySqlServer>>mapToObj(id -> () ->
+                        MySqlServer.start(release, "--server-id=" + id, "--read-only=0", release.semiSyncPlugins()))
                 .toList());
         MySqlServer master = servers.get(0);
         for (MySqlServer replica : servers.subList(1, 3)) {
             replica.run(
                     release.resetBinaryLogs(),
-                    "set global " + release.semiSync(false) + "enabled = 1",
                     "change replication source to source_host = '127.0.0.1', source_port = %d, source_user = '%s', source_password = '%s', source_auto_position = 1, source_ssl = 1"
                             .formatted(HostPort.parse(master.address()).port(), master.user(), master.password()),
                     "start replica",
@@ -261,8 +261,6 @@ class MySqlReleasesIT {
         String application = MariaDbReplicas.APPLICATION + "@'%'";
         String password = " identified by '" + MariaDbReplicas.PASSWORD + "'";
         master.run(
-                "set global " + release.semiSync(true) + "timeout = 86400000",
-                "set global " + release.semiSync(true) + "enabled = 1",
                 "create table documents (id int primary key, body text)",
                 "create user " + application + password,
                 "grant all on *.* to " + application,

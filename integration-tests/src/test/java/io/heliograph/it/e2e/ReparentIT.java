@@ -268,21 +268,16 @@ class ReparentIT extends ReparentFixture {
     @Tag("quick")
     @Test
     void when_failover_is_automatic_then_a_replica_is_promoted_without_a_lost_write() throws Exception {
-        Map<String, Object> automatic = Map.of("autoFailover", true, "noPromote", List.of(address(3)));
-        assertThat(group.awaitLeader()
-                        .patch("/v1/clusters/orders", automatic)
-                        .body()
-                        .path("problems")
-                        .toString())
-                .contains("semi-synchronous replication is off");
-        replicateSemiSynchronously();
-        await("semi-synchronous replicas").atMost(SOON).untilAsserted(() -> {
-            JsonResponse accepted = group.awaitLeader().patch("/v1/clusters/orders", automatic);
-            assertThat(accepted.status()).as(accepted.toString()).isEqualTo(200);
-        });
-        assertThat(switchoverBlockers(3)).contains(address(3) + " is excluded from promotion");
         try (WritingApplication application = application()) {
-            application.awaitWrites(200);
+            application.awaitWrites(100);
+
+            CliResult enabled = cli("cluster", "configure", "orders", "--auto-failover", "--no-promote", address(3));
+
+            assertThat(enabled.toString())
+                    .contains(address(2) + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4")
+                    .contains("failover readiness: ready; would promote " + address(2));
+            assertThat(switchoverBlockers(3)).contains(address(3) + " is excluded from promotion");
+            application.awaitWrites(100);
             awaitReady(2);
 
             databases.server(1).stop();
@@ -302,7 +297,6 @@ class ReparentIT extends ReparentFixture {
     @Test
     void when_the_set_up_of_the_readme_runs_again_after_a_failover_then_nothing_changes() throws Exception {
         group.awaitLeader().delete("/v1/clusters/orders?deleteKeys=true").orThrow();
-        replicateSemiSynchronously();
         List<String> setUp = setUpOfReadme();
         setUp.forEach(this::runInShell);
         assertThat(isAutoFailoverActive()).isTrue();
@@ -418,7 +412,6 @@ class ReparentIT extends ReparentFixture {
         await("suspended")
                 .atMost(SOON)
                 .until(() -> topology().path("monitoring").path("suspended").asBoolean());
-        databases.run(1, "set global rpl_semi_sync_master_enabled = 1");
         await("semi-sync replicas")
                 .atMost(SOON)
                 .untilAsserted(() -> runSuggestedCommand("failover-unavailable", "--auto-failover"));

@@ -184,6 +184,21 @@ abstract class OperationContract {
     }
 
     @Test
+    void when_both_servers_are_configured_for_semi_sync_then_commits_depend_on_the_replica() {
+        succeed(2, new Operation.ConfigureReplica(true, true));
+        succeed(1, new Operation.ConfigureMaster(1, SimServers.DAY_MILLIS));
+
+        commit(1);
+        awaitReplicated(1, 2);
+        assertThat(servers.read(1).failoverWarnings()).isEmpty();
+        assertThat(servers.read(2).failoverWarnings()).isEmpty();
+        assertThat(servers.read(2).hasSlowHeartbeat(servers.read(2).isMariaDb()))
+                .isFalse();
+        succeed(2, new Operation.StopReceiver());
+        beginWaitingCommit(1);
+    }
+
+    @Test
     void when_replication_is_started_without_acks_then_the_replica_gets_a_commit_that_keeps_waiting() {
         enableSemiSync();
         succeed(2, new Operation.StopReceiver());

@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -59,8 +58,6 @@ public final class MySqlAdmin implements AutoCloseable {
     private static final Duration TEST_CONNECT_TIMEOUT = Duration.ofSeconds(3);
     /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
     private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
-    /** The {@code replica_net_timeout} for repointed semi-sync replicas, so that they detect a dead master quickly. */
-    private static final String NET_TIMEOUT_SECONDS = "4";
 
     /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default; MariaDB has no such option before 12.0. */
     private static final int RETRY_COUNT = 30 * 86_400;
@@ -574,6 +571,10 @@ public final class MySqlAdmin implements AutoCloseable {
             repoint(repoint, lastStatus.apply(repoint.source()));
         } else if (next instanceof Operation.StartReplication start) {
             startReplication(start.sendsAcks());
+        } else if (next instanceof Operation.ConfigureReplica replica) {
+            configureReplica(replica);
+        } else if (next instanceof Operation.ConfigureMaster master) {
+            set(last.masterAssignments(master.requiredAcks(), master.ackTimeoutMillis()));
         } else if (next instanceof Operation.SetSemiSync semiSync) {
             set(last.semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
         } else if (next instanceof Operation.WriteMarker) {
@@ -952,21 +953,7 @@ public final class MySqlAdmin implements AutoCloseable {
             change("reset " + replicaKeyword() + " all");
         }
         if (requiredAcks > 0) {
-            List<String> assignments = new ArrayList<>(List.of(
-                    now.semiSyncVariable(false, "enabled") + " = 0",
-                    now.semiSyncVariable(true, "timeout") + " = " + timeoutMillis));
-            BiConsumer<String, String> ensure = (variable, value) -> {
-                if (!value.equals(now.settings().getOrDefault(variable, value))) {
-                    assignments.add(variable + " = " + value);
-                }
-            };
-            ensure.accept(now.semiSyncVariable(true, "wait_point"), "AFTER_SYNC");
-            ensure.accept(now.waitNoReplicaVariable(), "ON");
-            if (requiredAcks != now.requiredAcks()) {
-                assignments.add(now.ackCountVariable() + " = " + requiredAcks);
-            }
-            assignments.add(now.semiSyncVariable(true, "enabled") + " = 1");
-            set(assignments);
+            set(now.masterAssignments(requiredAcks, timeoutMillis));
         }
         change("set global read_only = 0");
     }
@@ -1006,14 +993,11 @@ public final class MySqlAdmin implements AutoCloseable {
             // otherwise the applier would wait for ACKs from replicas that this server no longer has
             assignments.add(now.semiSyncVariable(true, "enabled") + " = 0");
         }
-        if (repoint.sendsAcks() && !last.isSemiSyncReplica()) {
-            assignments.add(now.semiSyncVariable(false, "enabled") + " = 1");
-        }
-        if (repoint.sendsAcks() && last.hasLongNetTimeout()) {
-            assignments.add(now.netTimeoutVariable() + " = " + NET_TIMEOUT_SECONDS);
+        if (repoint.sendsAcks()) {
+            assignments.addAll(last.replicaAssignments(true));
         }
         set(assignments);
-        change((now.isMariaDb() ? "change master to " : "change replication source to ")
+        change(changeSource()
                 + (replication.get() == null && !wasMaster ? address(master) : sourceOptions(master))
                 + (!wasMaster
                         ? ""
@@ -1082,6 +1066,45 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private static String quoted(String text) {
         return text.replace("\\", "\\\\").replace("'", "''");
+    }
+
+    private void configureReplica(Operation.ConfigureReplica replica) throws ServerError, IOException {
+        if (last.sources().isEmpty()) {
+            set(last.replicaAssignments(replica.sendsAcks()));
+            return;
+        }
+        stopReceiver(true);
+        guard = () -> true; // a pause must not leave the receiver stopped; a reparent ends this connection
+        try {
+            try {
+                if (replica.setsHeartbeat() && last.isMariaDb()) {
+                    awaitDrained();
+                    stopReplication(); // MySQL changes the options of a receiver while the applier runs
+                }
+                set(last.replicaAssignments(replica.sendsAcks()));
+                if (replica.setsHeartbeat()) {
+                    change(changeSource() + last.heartbeatOption());
+                }
+            } finally {
+                change("start " + replicaKeyword());
+            }
+        } catch (NotSent e) {
+            throw new IOException(e.getMessage(), e); // earlier statements were sent
+        }
+    }
+
+    private void awaitDrained() throws ServerError, IOException {
+        long end = System.nanoTime() + TIMEOUT.toNanos();
+        while (!refresh().executed().contains(last.retrieved())) {
+            if (System.nanoTime() > end) {
+                throw new ServerError("", "it has not applied its relay log within " + TIMEOUT.toSeconds() + " s");
+            }
+            LockSupport.parkNanos(APPLIER_POLL_INTERVAL.toNanos() / 10);
+        }
+    }
+
+    private String changeSource() {
+        return last.isMariaDb() ? "change master to " : "change replication source to ";
     }
 
     /** Starts both replication threads, optionally as a semi-sync replica. */

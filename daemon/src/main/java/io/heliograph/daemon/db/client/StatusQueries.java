@@ -224,6 +224,9 @@ final class StatusQueries {
                         .map(StatusQueries::primary)
                         .toList()
                 : rows.stream().map(row -> mysqlSource(row, isMariaDb)).toList();
+        if (!rows.isEmpty() && rows.get(0).containsKey("Slave_heartbeat_period")) {
+            settings.put(ServerStatus.HEARTBEAT_PERIOD, rows.get(0).get("Slave_heartbeat_period"));
+        }
         String log = role.getOrDefault("log", "0");
         String position = role.getOrDefault("position", "").replace("\n", "");
         return new ServerStatus(

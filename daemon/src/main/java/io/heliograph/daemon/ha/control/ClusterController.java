@@ -162,7 +162,7 @@ final class ClusterController {
             if (cluster.policy().maxDataLossMillis() > 0) {
                 observeForSelfFencing(cluster, server, result);
             }
-            result.value().result().ifPresent(status -> restarts.observe(server, result.with(status)));
+            result.value().result().ifPresent(status -> restarts.observe(cluster, server, result.with(status)));
             refreshPrivileges(cluster, server, result.value());
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
@@ -534,13 +534,16 @@ final class ClusterController {
             tenure(cluster).evidence.forgetLostSemiSync();
         }
         boolean isSettled = !cluster.isDemoting() && phase(cluster) != Reparent.Phase.PROMOTING;
-        if (isCommitting || !isSettled || cluster.policy().semiSync().requiredAcks() == 0) {
+        boolean isLossless = cluster.policy().semiSync().requiredAcks() > 0;
+        if (isCommitting
+                || !isSettled
+                || (!isLossless && cluster.acks().restarting().isEmpty())) {
             return;
         }
         Evidence evidence = tenure(cluster).evidence;
         AckState acks =
                 Reconcile.ackState(cluster, view, evidence, context.now().millis());
-        if (evidence.mustSuspend()) {
+        if (isLossless && evidence.mustSuspend()) {
             context.log(
                     Level.WARN,
                     "Automatic failover of " + alias + " suspended: commits on "

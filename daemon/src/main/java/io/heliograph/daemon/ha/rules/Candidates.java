@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
 
     /** With more replication lag, a switchover would block writes for too long. */
-    private static final int MAX_LAG_SECONDS = 10;
+    static final int MAX_LAG_SECONDS = 10;
     /** With more replication lag, the cluster has the condition {@link Condition#REPLICA_LAGGING}. */
     private static final int LAG_WARNING_SECONDS = 60;
 

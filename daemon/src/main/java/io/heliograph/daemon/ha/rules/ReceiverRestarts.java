@@ -6,20 +6,23 @@ import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * Restarts the receivers of one cluster that have used up their attempts to connect to the master. A receiver that an operator has stopped
- * between two attempts reports the same error, and must stay stopped: see {@link ServerStatus.Source#hasUsedUpRetries}.
+ * between two attempts reports the same error, and must stay stopped: see {@link ServerStatus.Source#hasUsedUpRetries}. Also starts
+ * the replicas that an interrupted {@link FailoverSetup} has left stopped.
  */
 public final class ReceiverRestarts {
 
-    /** Between two restarts of the same receiver. */
+    /** Between two restarts of the same receiver; also longer than a setup keeps one stopped. */
     private static final Duration INTERVAL = Duration.ofSeconds(10);
 
     /** When each receiver was last seen connected or stopped. */
@@ -28,10 +31,17 @@ public final class ReceiverRestarts {
     private final Map<HostPort, Duration> triedFor = new HashMap<>();
 
     private final Map<HostPort, Moment> restartedAt = new HashMap<>();
+    /** The receiver is stopped, and the log lists it as restarting. */
+    private final Map<HostPort, Streak> interrupted = new HashMap<>();
 
     /** Call for each successful periodic probe. */
-    public void observe(HostPort server, Sample<ServerStatus> probe) {
+    public void observe(RegisteredCluster cluster, HostPort server, Sample<ServerStatus> probe) {
         boolean isStarted = probe.value().sources().stream().anyMatch(ServerStatus.Source::isStarted);
+        interrupted
+                .computeIfAbsent(server, unused -> new Streak())
+                .observe(
+                        probe,
+                        !isStarted && Reconcile.restartingForSetup(cluster).contains(server));
         Moment before =
                 isStarted && probe.value().received().isEmpty() ? null : notConnectingAt.put(server, probe.sent());
         if (isStarted) {
@@ -53,12 +63,21 @@ public final class ReceiverRestarts {
                 || !view.getOrDefault(master, ProbeResult.NOT_PROBED).writable()) {
             return List.of();
         }
-        return view.entrySet().stream()
-                .filter(each -> master.equals(each.getValue().source())
-                        && !cluster.isInMaintenance(each.getKey(), now.millis())
-                        && isDue(each.getKey(), each.getValue().server().sources(), now.monotonic()))
-                .map(each -> new Action.Run(each.getKey(), new Operation.StartReceiver()))
-                .toList();
+        List<Action.Run> runs = new ArrayList<>();
+        view.forEach((server, at) -> {
+            if (at.source() == null || cluster.isInMaintenance(server, now.millis())) {
+                return;
+            }
+            if (!Replicas.isReceiverStarted(at)
+                    && interrupted.getOrDefault(server, new Streak()).heldFor(INTERVAL)) {
+                runs.add(new Action.Run(server, new Operation.StartReplication(false)));
+            } else if (cluster.policy().isEnabled()
+                    && master.equals(at.source())
+                    && isDue(server, at.server().sources(), now.monotonic())) {
+                runs.add(new Action.Run(server, new Operation.StartReceiver()));
+            }
+        });
+        return runs;
     }
 
     private boolean isDue(HostPort server, List<ServerStatus.Source> sources, Moment now) {

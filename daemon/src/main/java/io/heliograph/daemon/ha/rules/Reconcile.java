@@ -71,7 +71,7 @@ public final class Reconcile {
         return repairs;
     }
 
-    /** Returns what the log should say about the semi-sync replicas of a cluster with automatic failover. */
+    /** Returns what the log should say about the semi-sync replicas of a cluster, and about restarted receivers. */
     public static AckState ackState(
             RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Evidence evidence, long millis) {
         Map<HostPort, String> verified = new HashMap<>(cluster.acks().verifiedRuns());
@@ -79,6 +79,10 @@ public final class Reconcile {
         Set<HostPort> restarting = new HashSet<>(cluster.acks().restarting());
         List<HostPort> servers = cluster.policy().semiSync().servers();
         verified.keySet().retainAll(servers);
+        restartingForSetup(cluster).stream()
+                .filter(server -> evidence.isReceiverRestartOver(server)
+                        || !cluster.monitoring().orElseThrow().servers().contains(server))
+                .forEach(restarting::remove);
         for (HostPort server : servers) {
             ProbeResult at = view.get(server);
             if (at == null || !at.isReachable()) {
@@ -118,6 +122,13 @@ public final class Reconcile {
             }
         }
         return new AckState(verified, List.copyOf(excluded), List.copyOf(restarting));
+    }
+
+    /** The replicas that the log lists as restarting, apart from those whose ACKs the leader maintains. */
+    static List<HostPort> restartingForSetup(RegisteredCluster cluster) {
+        return cluster.acks().restarting().stream()
+                .filter(server -> !cluster.policy().semiSync().servers().contains(server))
+                .toList();
     }
 
     /** Whether a semi-sync replica is in maintenance, and the master can commit without it. */

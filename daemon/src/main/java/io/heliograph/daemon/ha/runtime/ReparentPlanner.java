@@ -1,9 +1,9 @@
 package io.heliograph.daemon.ha.runtime;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
@@ -14,8 +14,10 @@ import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.daemon.ha.rules.FailoverSetup;
 import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.rules.Preflight.Request;
 import io.heliograph.daemon.ha.rules.Replicas;
@@ -26,7 +28,6 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Preflight checks for a switchover, a manual failover, and enabling automatic failover. They change no server's role or data, but can open
- * a temporary replication channel on the master, and write one no-op transaction there.
+ * a temporary replication channel on the master, and write one no-op transaction there. Only {@link #enableAutoFailover} sets variables.
  *
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
  */
@@ -56,6 +57,9 @@ public final class ReparentPlanner {
 
     /** How long a plan waits for the previous reparent to repoint the servers. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(3);
+
+    /** For the periodic probes to see changed settings, and for the leader to verify the semi-sync replicas. */
+    private static final Duration READINESS_TIMEOUT = Duration.ofSeconds(20);
 
     private final @Nullable DatabaseProbe probe;
     private final Topology topology;
@@ -75,10 +79,12 @@ public final class ReparentPlanner {
 
     private PreflightServers connect(RegisteredCluster cluster) {
         return new PreflightServers(
-                cluster.monitoring().orElseThrow().servers(),
-                server -> new MySqlAdmin(
-                        server, Objects.requireNonNull(probe), false, () -> replication.apply(cluster.alias())),
-                threads);
+                cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server, false), threads);
+    }
+
+    private MySqlAdmin admin(RegisteredCluster cluster, HostPort server, boolean isLocking) {
+        return new MySqlAdmin(
+                server, Objects.requireNonNull(probe), isLocking, () -> replication.apply(cluster.alias()));
     }
 
     /**
@@ -126,7 +132,7 @@ public final class ReparentPlanner {
         return plan;
     }
 
-    private static void pause(Duration time) {
+    static void pause(Duration time) {
         try {
             TimeUnit.MILLISECONDS.sleep(time.toMillis());
         } catch (InterruptedException e) {
@@ -166,127 +172,168 @@ public final class ReparentPlanner {
     }
 
     /**
-     * Checks the requirements of automatic failover.
+     * Checks the requirements of automatic failover, sets the dynamic variables that are missing, and commits the settings. Changes nothing
+     * unless every other requirement is met. After a change of a server, it waits until this node's readiness reflects that.
      *
-     * @param cluster the cluster as it will be after the requested change
-     * @param noPromote servers that must not be promoted
-     * @param maxDataLossMillis maximum data loss with asynchronous replication; 0 if semi-sync must prove that nothing is lost
+     * @param cluster as it is now; may be unmonitored
+     * @param next the requested settings, for MySQL or MariaDB; the servers determine their {@link FailoverPolicy#semiSync}
      * @param isForced whether to override ignorable blockers
-     * @param problems receives each unmet requirement, one line each
-     * @return the policy to commit; {@link FailoverPolicy#NONE} if there are problems
+     * @param problems receives each unmet requirement, one line each; or, if a step fails, its cause and what was changed until then
+     * @return {@link WriteOutcome.Refused} if there are problems
      */
-    public FailoverPolicy failoverPolicy(
+    public WriteOutcome enableAutoFailover(
             RegisteredCluster cluster,
-            List<HostPort> noPromote,
-            long maxDataLossMillis,
+            ClusterSettings next,
             boolean isForced,
+            WriteService writes,
             List<String> problems) {
-        List<HostPort> monitored = cluster.monitoring().orElseThrow().servers();
-        if (probe == null || replication.apply(cluster.alias()) == null) {
+        String alias = cluster.alias();
+        WriteOutcome unmet =
+                new WriteOutcome.Refused("automatic failover of " + alias + " would not work with these settings");
+        if (probe == null || replication.apply(alias) == null) {
             problems.add("set topology.mysql and topology.replication on every node");
-            return FailoverPolicy.NONE;
+            return unmet;
         }
-        // their ACKs are off on purpose, and they may be stopped
-        List<HostPort> excluded = state.get().clusters().get(cluster.alias()).orElse(cluster).acks().excluded().stream()
-                .filter(monitored::contains)
-                .toList();
-        try (PreflightServers servers = connect(cluster)) {
-            Map<HostPort, ServerStatus> statuses = servers.statuses();
-            HostPort master = cluster.master().address();
-            boolean isAsync = maxDataLossMillis > 0;
-            boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
-            RegisteredCluster planned = cluster.withPolicy(FailoverPolicy.manual(noPromote));
-            Map<HostPort, ProbeResult> view = Replicas.view(planned, topology.names(planned, statuses), statuses);
-            // the policy outlasts every maintenance
-            Candidates candidates = Candidates.of(planned, view, Long.MAX_VALUE);
-            List<HostPort> semiSyncServers = new ArrayList<>(excluded);
-            for (HostPort address : monitored) {
-                ServerStatus status = statuses.get(address);
-                if (excluded.contains(address)) {
-                    continue;
-                }
-                if (status == null) {
-                    problems.add("the probe of " + address + " failed: "
-                            + servers.outcome(address).message());
-                    continue;
-                }
-                Consumer<String> report = reason -> problems.add(address + " " + reason);
-                Candidate candidate = candidates.get(address).orElse(null);
-                if (candidate == null || noPromote.contains(address)) {
-                    status.replicationBlockers().forEach(report);
-                    if (candidate == null || status.isSemiSyncReplica()) {
-                        status.promotionBlockers().forEach(report);
-                    }
-                } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
-                    problems.add(candidate.message() + (candidate.isIgnorable() ? FORCE : ""));
-                }
-                if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
-                    problems.add(address + " lacks the plugins for semi-synchronous replication");
-                }
-                MissingPrivileges missing = servers.get(address).missingPrivileges(false);
-                if (!missing.isEmpty()) {
-                    problems.add(missing.message(address));
-                }
-                if (!address.equals(master) && status.isSemiSyncReplica()) {
-                    semiSyncServers.add(address);
-                }
-                if (!isAsync || !address.equals(master)) {
-                    status.failoverWarnings().forEach(report);
-                }
-            }
-            ServerStatus source = servers.get(master).last();
-            if (isAsync && source.fencingAcks() > 0) {
-                problems.add(master
-                        + " waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none");
-            } else if (isAsync
-                    && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
-                problems.add("no replica can be promoted");
-            } else if (!isAsync && statuses.containsKey(master)) {
-                checkSemiSync(servers, master, semiSyncServers.size(), problems);
-            }
-            if (problems.isEmpty()) {
-                for (HostPort next : candidates.eligible()) {
-                    if (!excluded.contains(next)) {
-                        testReplication(servers, master, next, false)
-                                .ifPresent(blocker -> problems.add(blocker.message()));
-                    }
-                }
-            }
-            if (!problems.isEmpty()) {
-                return FailoverPolicy.NONE;
-            }
-            if (isAsync) {
-                return FailoverPolicy.asynchronous(maxDataLossMillis, noPromote);
-            }
-            semiSyncServers.add(master);
-            return FailoverPolicy.lossless(
-                    new SemiSync(semiSyncServers, source.requiredAcks(), source.semiSyncTimeoutMillis()), noPromote);
+        RegisteredCluster planned = cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of()))
+                .withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
+        try (PreflightServers servers = connect(planned)) {
+            FailoverSetup setup = checkFailover(cluster, planned, next, isForced, servers, problems);
+            return setup == null || !problems.isEmpty()
+                    ? unmet
+                    : setUp(cluster, next, setup, servers, writes, problems);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
-            return FailoverPolicy.NONE;
+            return unmet;
         }
     }
 
-    /** Checks that semi-sync can prove that a failover loses nothing, with this many replicas that send ACKs. */
-    private static void checkSemiSync(PreflightServers servers, HostPort master, int replicas, List<String> problems)
+    /** Adds the requirements that no dynamic variable meets to the problems. Returns null if the master has not responded. */
+    private @Nullable FailoverSetup checkFailover(
+            RegisteredCluster cluster,
+            RegisteredCluster planned,
+            ClusterSettings next,
+            boolean isForced,
+            PreflightServers servers,
+            List<String> problems)
             throws ServerError, IOException {
-        MySqlAdmin source = servers.get(master);
-        if (source.last().fencingAcks() == 0) {
-            problems.add("to accept data loss with asynchronous replication, add --max-data-loss 5s");
-            return;
+        Map<HostPort, ServerStatus> statuses = servers.statuses();
+        HostPort master = cluster.master().address();
+        List<HostPort> noPromote = next.policy().noPromote();
+        // their ACKs are off on purpose, and they may be stopped
+        List<HostPort> excluded = cluster.acks().excluded();
+        boolean isAsync = next.policy().maxDataLossMillis() > 0;
+        boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
+        Map<HostPort, ProbeResult> view = Replicas.view(planned, topology.names(planned, statuses), statuses);
+        // the policy outlasts every maintenance
+        Candidates candidates = Candidates.of(planned, view, Long.MAX_VALUE);
+        for (HostPort address : next.servers()) {
+            ServerStatus status = statuses.get(address);
+            if (excluded.contains(address)) {
+                continue;
+            }
+            if (status == null) {
+                problems.add("the probe of " + address + " failed: "
+                        + servers.outcome(address).message());
+                continue;
+            }
+            Consumer<String> report = reason -> problems.add(address + " " + reason);
+            Candidate candidate = candidates.get(address).orElse(null);
+            if (candidate == null || noPromote.contains(address)) {
+                status.replicationBlockers().forEach(report);
+                if (candidate == null || status.isSemiSyncReplica()) {
+                    status.promotionBlockers().forEach(report);
+                }
+            } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
+                problems.add(candidate.message() + (candidate.isIgnorable() ? FORCE : ""));
+            }
+            if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
+                problems.add(address + " lacks the plugins for semi-synchronous replication");
+            }
+            MissingPrivileges missing = servers.get(address).missingPrivileges(false);
+            if (!missing.isEmpty()) {
+                problems.add(missing.message(address));
+            }
         }
-        int connected = source.semiSyncReplicas();
-        int needed = source.last().requiredAcks() + 1;
-        long known = servers.statuses().entrySet().stream()
-                .filter(each -> !each.getKey().equals(master) && each.getValue().isSemiSyncReplica())
-                .count();
-        if (connected != known) {
-            problems.add(master + " has " + connected + " semi-synchronous replicas, but " + known
-                    + " of them are monitored: an unknown one could have the only copy of a transaction");
+        if (isAsync && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
+            problems.add("no replica can be promoted");
         }
-        if (replicas < needed) {
-            problems.add(replicas + " replicas send semi-sync ACKs, but " + needed
-                    + " must: after one is promoted, its commits need ACKs from the others");
+        if (!view.containsKey(master)) {
+            return null;
+        }
+        FailoverSetup setup = new FailoverSetup(
+                cluster, next, view, servers.get(master).semiSyncReplicas(), state.get(), System.currentTimeMillis());
+        problems.addAll(setup.problems());
+        for (HostPort candidate : problems.isEmpty() ? candidates.eligible() : List.<HostPort>of()) {
+            if (!excluded.contains(candidate)) {
+                testReplication(servers, master, candidate, false)
+                        .ifPresent(blocker -> problems.add(blocker.message()));
+            }
+        }
+        return setup;
+    }
+
+    private WriteOutcome setUp(
+            RegisteredCluster before,
+            ClusterSettings next,
+            FailoverSetup setup,
+            PreflightServers servers,
+            WriteService writes,
+            List<String> problems) {
+        RegisteredCluster cluster = before;
+        if (setup.hasSteps() && before.monitoring().isEmpty()) {
+            // the leader completes an interrupted restart only on a monitored server
+            ClusterSettings monitored =
+                    next.withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
+            WriteOutcome outcome = writes.configure(before, monitored);
+            if (!(outcome instanceof WriteOutcome.Committed)) {
+                return outcome;
+            }
+            cluster = before.withMonitoring(new Monitoring(
+                            next.kind(), next.servers(), next.placement(), List.of(), List.of(), before.acks()))
+                    .withPolicy(monitored.policy());
+        }
+        if (setup.hasSteps()) {
+            new SetupRunner(setup, servers, server -> admin(before, server, true), state, writes)
+                    .run(before.master().address());
+        }
+        long changedAt = System.nanoTime();
+        problems.addAll(setup.problems());
+        if (problems.isEmpty()) {
+            WriteOutcome outcome = writes.configure(cluster, next.withPolicy(setup.policy()));
+            if (outcome instanceof WriteOutcome.Committed done) {
+                if (!setup.changes().isEmpty()) {
+                    awaitReadiness(before.alias(), changedAt);
+                }
+                return done.withServerChanges(setup.changes()).with(setup.warnings());
+            } else if (setup.changes().isEmpty()) {
+                return outcome;
+            } else if (outcome instanceof WriteOutcome.Unknown unknown) {
+                return new WriteOutcome.Unknown(String.join("; ", setup.changes()) + "; then " + unknown.message());
+            }
+            problems.add(
+                    outcome instanceof WriteOutcome.Refused refused
+                            ? refused.message()
+                            : ((WriteOutcome.Unavailable) outcome).message());
+        }
+        if (before.monitoring().isEmpty()) {
+            problems.add("changed: the cluster is monitored");
+        }
+        setup.changes().forEach(change -> problems.add("changed: " + change));
+        return new WriteOutcome.Refused("setting up automatic failover of " + before.alias()
+                + " stopped, and changed nothing but what is listed; resolve the cause, then repeat the command");
+    }
+
+    private void awaitReadiness(String alias, long changedAt) {
+        while (System.nanoTime() - changedAt < READINESS_TIMEOUT.toNanos()) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - changedAt);
+            boolean isFresh = topology.report(alias).values().stream().allMatch(each -> each.ageMillis() < millis);
+            Readiness readiness = topology.assess(alias).orElse(null);
+            boolean isVerifying = readiness instanceof Readiness.Blocked blocked
+                    && blocked.blockers().stream().anyMatch(each -> each.kind() == Kind.RESTARTED);
+            if (isFresh && readiness != null && !isVerifying) {
+                return;
+            }
+            pause(Duration.ofMillis(100));
         }
     }
 

@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -129,36 +128,26 @@ public record SettingsApi(
                 && current.servers().equals(next.servers());
         boolean isVerified = hasSameServers
                 && cluster.policy().withTiming(next.policy().timing()).equals(next.policy());
-        ClusterSettings verified = next.policy().isAutomatic() && !isVerified
-                ? next.withPolicy(verifyAutoFailover(cluster, next, patch.isForced()))
-                : next;
-        List<String> warnings = hasSameServers ? List.of() : loginWarnings(cluster.alias(), next);
-        WriteOutcome outcome = service.configure(cluster, verified);
-        return outcome instanceof WriteOutcome.Committed done ? done.with(warnings) : outcome;
+        WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
+                ? enableAutoFailover(cluster, next, patch.isForced())
+                : service.configure(cluster, next);
+        return outcome instanceof WriteOutcome.Committed done && !hasSameServers
+                ? done.with(loginWarnings(cluster.alias(), next))
+                : outcome;
     }
 
-    /** Returns the policy with the semi-sync settings that the servers have now. */
-    private FailoverPolicy verifyAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
+    private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         if (next.kind() != Monitoring.Kind.MYSQL) {
             throw HttpProblem.conflict("automatic failover supports only MySQL and MariaDB");
         }
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
-            FailoverPolicy policy = topology.planner()
-                    .failoverPolicy(
-                            cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of())),
-                            next.policy().noPromote(),
-                            next.policy().maxDataLossMillis(),
-                            isForced,
-                            problems);
-            if (problems.isEmpty()) {
-                return policy.withTiming(next.policy().timing());
+            WriteOutcome outcome = topology.planner().enableAutoFailover(cluster, next, isForced, service, problems);
+            if (outcome instanceof WriteOutcome.Refused refused && !problems.isEmpty()) {
+                throw new HttpProblem(ProblemKind.CONFLICT, refused.message(), problems);
             }
+            return outcome;
         }
-        throw new HttpProblem(
-                ProblemKind.CONFLICT,
-                "automatic failover of " + cluster.alias() + " would not work with these settings",
-                problems);
     }
 
     /** Warns if this node has no login, or if its account accepts the password from any host. */

@@ -207,6 +207,9 @@ public final class WriteHandler {
         if (!committed.warnings().isEmpty()) {
             body.set("warnings", Json.array(committed.warnings()));
         }
+        if (!committed.serverChanges().isEmpty()) {
+            body.set("serverChanges", Json.array(committed.serverChanges()));
+        }
         ObjectNode nodes = body.putObject("delivered");
         node.log().members().forEach(member -> nodes.putObject(member.id()));
         putStores(nodes, node.id(), node.delivery().delivered(committed.heads()));

@@ -111,8 +111,10 @@ paths:
       operationId: configureCluster
       summary: Change the settings of a cluster
       description: >-
-        Idempotent and atomic. Absent fields keep their values, and a cooldown continues. If automatic failover is on afterwards, a change
-        of the servers, maxDataLoss or noPromote is first checked against the servers; 409 lists the problems.
+        Idempotent. Absent fields keep their values, and a cooldown continues. If automatic failover is on afterwards, a change
+        of the servers, maxDataLoss or noPromote is first checked against the servers; 409 lists the problems, and nothing is changed.
+        Otherwise, the node sets the dynamic variables that automatic failover needs, which can take a minute. If a step fails, 409 lists
+        the cause and the changes so far, and the request can be repeated.
       x-role: admin
       requestBody:
         required: true
@@ -726,6 +728,7 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         unreachable: { type: array, items: { type: string } }
         warnings: { type: array, items: { type: string } }
+        serverChanges: { description: "After enabling automatic failover: what was set on the database servers, one line for each step.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
         pausedUntil: { description: After pausing or resuming all clusters., $ref: "#/components/schemas/Deadline" }
       required: [revision, outcome, changed, entries, delivered]

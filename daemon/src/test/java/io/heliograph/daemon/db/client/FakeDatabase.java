@@ -39,6 +39,9 @@ public final class FakeDatabase implements AutoCloseable {
 
     public volatile String io = "Yes";
     public volatile String sql = "Yes";
+    /** In seconds; only MariaDB reports it. */
+    public volatile String heartbeat = "2";
+
     public volatile boolean isDown;
     public volatile int clients;
     /** Client whose commit takes long; empty for none. */
@@ -465,6 +468,9 @@ public final class FakeDatabase implements AutoCloseable {
             row.put("SQL_Delay", "0");
             row.put("Last_SQL_Errno", "0");
             row.put(isMariaDb ? "Gtid_IO_Pos" : "Retrieved_Gtid_Set", isMariaDb ? position() : "");
+            if (isMariaDb) {
+                row.put("Slave_heartbeat_period", heartbeat);
+            }
             row.putAll(moreStatus);
             return List.of(row);
         }
@@ -495,6 +501,8 @@ public final class FakeDatabase implements AutoCloseable {
         } else if (query.startsWith("start ")) {
             io = "Yes";
             sql = "Yes";
+        } else if (query.contains("_heartbeat_period = ")) {
+            heartbeat = query.substring(query.lastIndexOf(' ') + 1);
         } else if (query.startsWith("change ")) {
             Matcher port = PORT.matcher(query);
             if (port.find()) {

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
@@ -12,9 +13,11 @@ import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Preflight.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
@@ -25,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -367,17 +372,101 @@ class ReparentPlannerTest {
         databases.forEach(each -> each.semiSync(each == one));
     }
 
-    private List<String> problems(List<HostPort> noPromote) {
+    private WriteOutcome enable(List<HostPort> noPromote, long maxDataLossMillis, List<String> problems) {
+        ClusterSettings next = new ClusterSettings(
+                        Monitoring.Kind.MYSQL,
+                        databases.stream().map(FakeDatabase::address).toList())
+                .withPolicy(FailoverPolicy.asynchronous(maxDataLossMillis, noPromote));
+        return node.topology.planner().enableAutoFailover(cluster(), next, false, node.masters, problems);
+    }
+
+    private List<String> problems(List<HostPort> noPromote, long maxDataLossMillis) {
         List<String> problems = new ArrayList<>();
-        node.topology.planner().failoverPolicy(cluster(), noPromote, 0, false, problems);
+        enable(noPromote, maxDataLossMillis, problems);
         return problems;
     }
 
     private FailoverPolicy policy(List<HostPort> noPromote) {
-        List<String> problems = new ArrayList<>();
-        FailoverPolicy policy = node.topology.planner().failoverPolicy(cluster(), noPromote, 0, false, problems);
-        assertThat(problems).isEmpty();
-        return policy;
+        assertThat(problems(noPromote, 0)).isEmpty();
+        return cluster().policy();
+    }
+
+    /** Leaves the servers with both plugins and their default settings. Returns the statements that change them from now on. */
+    private List<String> replicateAsynchronously() {
+        List<String> statements = new CopyOnWriteArrayList<>();
+        Pattern change = Pattern.compile("(set global|stop|start|change) (?!.*'heliograph').*");
+        for (FakeDatabase each : databases) {
+            each.semiSync(false);
+            each.heartbeat = "30.000";
+            each.variables.putAll(Map.of(
+                    "rpl_semi_sync_slave_enabled", "OFF",
+                    "rpl_semi_sync_master_timeout", "10000",
+                    "slave_net_timeout", "60"));
+            each.fault = sql -> {
+                if (change.matcher(sql).matches()) {
+                    statements.add(sql);
+                }
+                return null;
+            };
+        }
+        return statements;
+    }
+
+    @Test
+    void when_an_unmonitored_asynchronous_cluster_is_set_up_then_it_is_ready_and_a_repetition_changes_no_server() {
+        List<String> statements = replicateAsynchronously();
+        node.masters.configure(cluster(), null);
+
+        WriteOutcome outcome = enable(List.of(), 0, new ArrayList<>());
+
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Committed.class,
+                        done -> assertThat(done.serverChanges())
+                                .hasSize(4)
+                                .contains(
+                                        two.address()
+                                                + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 2; restarted its replication"));
+        assertThat(statements).last().asString().endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1");
+        assertThat(cluster().policy().semiSync().servers()).hasSize(3);
+        assertThat(cluster().acks().restarting()).isEmpty();
+        assertThat(node.topology.assess("orders")).containsInstanceOf(Readiness.Ready.class);
+        statements.clear();
+        assertThat(problems(List.of(), 0)).isEmpty();
+        assertThat(statements).isEmpty();
+    }
+
+    @Test
+    void when_a_requirement_is_unmet_or_the_cluster_is_paused_then_no_server_is_changed() {
+        List<String> statements = replicateAsynchronously();
+        one.loginError = "Access denied";
+        assertThat(problems(List.of(), 0)).isNotEmpty().allMatch(problem -> problem.contains("cannot replicate"));
+        one.loginError = "";
+        node.masters.pause("orders", null, Duration.ofDays(36_500), "");
+        assertThat(problems(List.of(), 0)).hasSize(3).allMatch(problem -> problem.contains("is paused"));
+        assertThat(statements).isEmpty();
+    }
+
+    @Test
+    void when_a_statement_fails_then_replication_is_started_again_and_the_changes_are_listed() {
+        replicateAsynchronously();
+        List<HostPort> order = cluster().monitoring().orElseThrow().servers();
+        boolean isTwoFirst = order.indexOf(two.address()) < order.indexOf(three.address());
+        FakeDatabase first = isTwoFirst ? two : three;
+        FakeDatabase second = isTwoFirst ? three : two;
+        second.fault = sql -> sql.contains("heartbeat") ? "error: no space" : null;
+
+        assertThat(problems(List.of(), 0))
+                .satisfiesExactly(
+                        cause -> assertThat(cause).startsWith(second.address() + ": "),
+                        done -> assertThat(done).startsWith("changed: " + first.address() + ": set "),
+                        open -> assertThat(open).startsWith("changed: " + second.address() + ": may have set "));
+        assertThat(List.of(second.io, second.sql)).containsOnly("Yes");
+        assertThat(one.isOn("rpl_semi_sync_master_enabled")).isFalse();
+        assertThat(cluster().policy().isAutomatic()).isFalse();
+
+        second.fault = sql -> null;
+        assertThat(policy(List.of()).isAutomatic()).isTrue();
     }
 
     /** The new master could not get the last writes from there. */
@@ -385,30 +474,33 @@ class ReparentPlannerTest {
     void when_a_no_promote_semi_sync_replica_is_delayed_then_automatic_failover_is_refused() {
         enableSemiSync();
         three.moreStatus = DELAYED;
-        assertThat(problems(List.of(three.address())))
+        assertThat(problems(List.of(three.address()), 0))
                 .singleElement()
                 .asString()
                 .contains("SQL_Delay");
     }
 
     @Test
-    void when_no_replica_sends_acks_then_automatic_failover_is_refused() {
-        enableSemiSync();
-        List.of(two, three).forEach(each -> each.variables.put("rpl_semi_sync_slave_enabled", "OFF"));
-        assertThat(problems(List.of())).singleElement().asString().startsWith("0 replicas send semi-sync ACKs");
+    void when_only_one_replica_can_send_acks_then_automatic_failover_is_refused() {
+        List<String> statements = replicateAsynchronously();
+        three.moreStatus = DELAYED;
+        three.variables.put("slave_net_timeout", "4");
+        assertThat(problems(List.of(three.address()), 0))
+                .singleElement()
+                .asString()
+                .startsWith("1 of the replicas can send semi-sync ACKs")
+                .endsWith("add --max-data-loss 5s");
+        assertThat(statements).isEmpty();
     }
 
     @Test
-    void when_the_semi_sync_timeout_is_ordinary_then_automatic_failover_needs_a_loss_limit_and_relies_on_no_ack() {
+    void when_the_semi_sync_timeout_is_ordinary_then_a_loss_limit_keeps_it_and_relies_on_no_ack() {
         enableSemiSync();
-        List<String> problems = new ArrayList<>();
-        node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, problems);
-        assertThat(problems).singleElement().asString().endsWith("use --max-data-loss none");
+        assertThat(problems(List.of(), 5_000)).singleElement().asString().endsWith("use --max-data-loss none");
 
         one.variables.put("rpl_semi_sync_master_timeout", "10000");
-        assertThat(problems(List.of())).last().asString().endsWith("add --max-data-loss 5s");
-        assertThat(node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, new ArrayList<>()))
-                .isEqualTo(FailoverPolicy.asynchronous(5_000, List.of()));
+        assertThat(problems(List.of(), 5_000)).isEmpty();
+        assertThat(cluster().policy()).isEqualTo(FailoverPolicy.asynchronous(5_000, List.of()));
         assertThat(switchover(two).reparent()).satisfies(reparent -> {
             assertThat(reparent.baseline().semiSync().timeoutMillis()).isEqualTo(10_000);
             assertThat(reparent.semiSync().requiredAcks()).isZero();
@@ -421,9 +513,7 @@ class ReparentPlannerTest {
         databases.forEach(each -> each.variables.put("rpl_semi_sync_master_timeout", "10000"));
         two.variables.keySet().removeIf(name -> name.startsWith("rpl_semi_sync_master"));
         two.fault = sql -> sql.startsWith("set global rpl_semi_sync_master") ? "error: unknown variable" : null;
-        List<String> problems = new ArrayList<>();
-        node.topology.planner().failoverPolicy(cluster(), List.of(), 5_000, false, problems);
-        assertThat(problems).singleElement().asString().contains("lacks the plugins");
+        assertThat(problems(List.of(), 5_000)).singleElement().asString().contains("lacks the plugins");
 
         one.down();
         Plan plan = failover(two, true);
@@ -444,7 +534,6 @@ class ReparentPlannerTest {
     void when_the_acks_of_a_replica_are_off_for_its_maintenance_then_the_policy_still_includes_it() {
         enableSemiSync();
         FailoverPolicy before = policy(List.of());
-        node.setPolicy(before);
         startMaintenance(three);
         await().atMost(SOON).until(() -> cluster().acks().excluded().contains(three.address()));
         assertThat(three.isOn("rpl_semi_sync_slave_enabled")).isFalse();

@@ -63,6 +63,16 @@ public final class SimExecution<T> {
                 add("enable ACKs", () -> server.setSendsAcks(true));
             }
             add("start replica", () -> start(server::startReplication));
+        } else if (operation instanceof Operation.ConfigureReplica replica) {
+            configureReplica(replica);
+        } else if (operation instanceof Operation.ConfigureMaster master) {
+            add("enable semi-sync", () -> {
+                server.setSendsAcks(false);
+                server.setAckTimeout(master.ackTimeoutMillis());
+                server.setWaitsWithoutReplicas(true);
+                server.setRequiredAcks(master.requiredAcks());
+                server.setWaitsForAcks(true);
+            });
         } else if (operation instanceof Operation.SetSemiSync set) {
             add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
         } else if (operation instanceof Operation.WriteMarker) {
@@ -153,6 +163,32 @@ public final class SimExecution<T> {
             server.setConnectRetry(1_000);
         });
         if (repoint.mustStart()) {
+            add("start replica", server::startReplication);
+        }
+    }
+
+    private void configureReplica(Operation.ConfigureReplica replica) {
+        boolean isReplica = server.source() != null;
+        if (isReplica) {
+            add("stop replica io_thread", server::stopReceiver);
+        }
+        if (replica.setsHeartbeat() && server.isMariaDb()) {
+            BooleanSupplier isDrained =
+                    () -> server.status().executed().contains(server.status().retrieved());
+            statements.add(new Statement("await the applier", () -> {}, isDrained, QUERY_TIMEOUT_MILLIS, () -> {
+                server.startReplication();
+                fail(Outcome.State.ERROR, "it has not applied its relay log");
+            }));
+            add("stop replica", server::stopReplication);
+        }
+        add("set the variables", () -> {
+            server.setSendsAcks(replica.sendsAcks() || server.status().isSemiSyncReplica());
+            server.setNetTimeout(server.netTimeoutSeconds() > 10 ? 4 : server.netTimeoutSeconds());
+        });
+        if (replica.setsHeartbeat()) {
+            add("set the heartbeat", () -> server.setHeartbeat(server.netTimeoutSeconds() / 2));
+        }
+        if (isReplica) {
             add("start replica", server::startReplication);
         }
     }

@@ -131,6 +131,7 @@ public final class SimServer {
     private boolean sendsAcksAtStart;
     private boolean isReceiverSemiSync;
     private int netTimeoutSeconds = 4;
+    private int heartbeatSeconds = 2;
     private long sourceRun;
     private String sourceId = "";
     private int sourcePosition;
@@ -582,6 +583,16 @@ public final class SimServer {
         settings = null;
     }
 
+    /** Only the status shows it: the model's master is never idle for that long. */
+    void setHeartbeat(int seconds) {
+        heartbeatSeconds = seconds;
+        settings = null;
+    }
+
+    int heartbeatSeconds() {
+        return heartbeatSeconds;
+    }
+
     int netTimeoutSeconds() {
         return netTimeoutSeconds;
     }
@@ -948,7 +959,9 @@ public final class SimServer {
             settings.put(master + "timeout", Long.toString(ackTimeoutMillis));
             settings.put(master + "wait_point", "AFTER_SYNC");
             settings.put(master + "wait_no_" + replica, waitsWithoutReplicas ? "ON" : "OFF");
-            if (!isMariaDb) {
+            if (isMariaDb) {
+                settings.put(ServerStatus.HEARTBEAT_PERIOD, heartbeatSeconds + ".000");
+            } else {
                 settings.put("gtid_mode", "ON");
                 settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));
             }

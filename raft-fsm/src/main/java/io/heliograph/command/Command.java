@@ -50,7 +50,8 @@ public sealed interface Command {
         ADVANCE_REPARENT(36, AdvanceReparent.class),
         ABORT_REPARENT(37, AbortReparent.class),
         SET_ACK_STATE(38, SetAckState.class),
-        KEEP_MASTER(45, KeepMaster.class);
+        KEEP_MASTER(45, KeepMaster.class),
+        DECLARE_CLUSTER(46, DeclareCluster.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -110,6 +111,13 @@ public sealed interface Command {
 
     /** Registers a cluster. If the alias is registered already, nothing changes, whatever its master is. */
     record AddCluster(SetMaster command) implements Command {}
+
+    /** Declares an alias that waits for its first master, so that {@link SetMaster} accepts it. Changes nothing for a registered cluster. */
+    record DeclareCluster(String alias) implements Command {
+        public DeclareCluster {
+            checkAlias(alias);
+        }
+    }
 
     /**
      * Replaces the settings of a registered cluster: a compare-and-set, because the proposer has checked the new settings against the

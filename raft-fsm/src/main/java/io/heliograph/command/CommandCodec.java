@@ -12,6 +12,7 @@ import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
+import io.heliograph.command.Command.DeclareCluster;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.KeepMaster;
@@ -137,6 +138,7 @@ public final class CommandCodec {
                 BinaryFormat.writeString(out, ((Acknowledge) command).alias());
                 BinaryFormat.writeOptionalHostPort(out, ((Acknowledge) command).server());
             }
+            case DECLARE_CLUSTER -> BinaryFormat.writeString(out, ((DeclareCluster) command).alias());
             case SUSPEND_FAILOVER -> BinaryFormat.writeString(out, ((SuspendFailover) command).alias());
             case PAUSE -> {
                 BinaryFormat.writeString(out, ((Pause) command).alias());
@@ -228,6 +230,7 @@ public final class CommandCodec {
             case SET_ACK_STATE -> new SetAckState(
                     BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
             case ACKNOWLEDGE -> new Acknowledge(BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
+            case DECLARE_CLUSTER -> new DeclareCluster(BinaryFormat.readString(in));
             case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));
             case PAUSE -> new Pause(
                     BinaryFormat.readString(in),

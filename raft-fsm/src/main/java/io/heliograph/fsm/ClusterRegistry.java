@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -38,6 +39,8 @@ public final class ClusterRegistry {
 
     /** Aliases of the clusters that monitor each server, sorted. Looked up for every database connection. */
     private final Map<HostPort, NavigableSet<String>> aliasesByServer = new ConcurrentHashMap<>();
+
+    private final NavigableSet<String> waiting = new ConcurrentSkipListSet<>();
 
     private final PartsHash<RegisteredCluster> hash = new PartsHash<>(SnapshotCodec::writeCluster);
 
@@ -150,6 +153,16 @@ public final class ClusterRegistry {
         return toReconcile.values();
     }
 
+    /** Returns the declared aliases that wait for their first master, sorted; a live view. They are not registered, and have no keys. */
+    public Set<String> waiting() {
+        return Collections.unmodifiableSet(waiting);
+    }
+
+    /** Returns false if the alias is registered or declared already. */
+    boolean declare(String alias) {
+        return !byAlias.containsKey(alias) && waiting.add(alias);
+    }
+
     /** Returns a hash over all clusters. */
     long hash() {
         return hash.value();
@@ -181,6 +194,7 @@ public final class ClusterRegistry {
 
     void put(RegisteredCluster cluster) {
         updateIndexes(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
+        waiting.remove(cluster.alias());
         putIf(cluster.monitoring().isPresent(), monitored, cluster);
         putIf(cluster.needsReconciling(), toReconcile, cluster);
     }
@@ -196,6 +210,7 @@ public final class ClusterRegistry {
 
     void remove(String alias) {
         updateIndexes(alias, byAlias.remove(alias), null);
+        waiting.remove(alias);
         monitored.remove(alias);
         toReconcile.remove(alias);
     }

@@ -20,8 +20,9 @@ import java.util.zip.CRC32C;
  * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, group name, long
  * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
  * clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
- * {@link ReplicatedState#pausedUntil}; only if {@link DesiredState#keepsNewerMasters}, the long epoch of the restored snapshot and the
- * {@link DesiredState#inherited(String) inherited} heads with their revisions; and the CRC32C of all this as an int.
+ * {@link ReplicatedState#pausedUntil}; only if {@link DesiredState#keepsNewerMasters} or a cluster waits, the long epoch of the restored snapshot and the
+ * {@link DesiredState#inherited(String) inherited} heads with their revisions; the {@link ClusterRegistry#waiting} aliases, if there are any;
+ * and the CRC32C of all this as an int.
  */
 final class SnapshotCodec {
 
@@ -56,12 +57,19 @@ final class SnapshotCodec {
         BinaryFormat.writeList(out, state.desired().all(), SnapshotCodec::writeSet);
         BinaryFormat.writeList(out, state.clusters().all(), SnapshotCodec::writeCluster);
         writeRest(out, state);
-        if (state.desired().keepsNewerMasters()) {
+        if (state.desired().keepsNewerMasters() || !state.clusters().waiting().isEmpty()) {
             out.writeLong(state.desired().snapshotEpoch);
             BinaryFormat.writeList(out, state.desired().inherited.entrySet(), (unused, each) -> {
                 BinaryFormat.writeString(out, each.getKey());
                 out.writeLong(each.getValue().value());
             });
+        }
+        writeWaiting(out, state);
+    }
+
+    private static void writeWaiting(DataOutputStream out, ReplicatedState state) throws IOException {
+        if (!state.clusters().waiting().isEmpty()) {
+            BinaryFormat.writeStrings(out, state.clusters().waiting());
         }
     }
 
@@ -74,6 +82,7 @@ final class SnapshotCodec {
             out.writeLong(state.desired().hash());
             out.writeLong(state.clusters().hash());
             writeRest(out, state);
+            writeWaiting(out, state);
         });
     }
 
@@ -139,6 +148,9 @@ final class SnapshotCodec {
             state.desired().snapshotEpoch = in.readLong();
             BinaryFormat.readList(in, unused -> Map.entry(BinaryFormat.readString(in), new Revision(in.readLong())))
                     .forEach(each -> state.desired().inherited.put(each.getKey(), each.getValue()));
+        }
+        if (in.available() > 0) {
+            BinaryFormat.readStrings(in).forEach(state.clusters()::declare);
         }
         return state;
     }

@@ -15,6 +15,7 @@ import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
+import io.heliograph.command.Command.DeclareCluster;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.KeepMaster;
@@ -85,6 +86,7 @@ public final class StateMachine {
     /** See {@link StateListener#configurationChanged}. {@code SET_MASTER} can add a cluster. */
     private static final Set<Command.Type> CONFIGURING = Set.of(
             Command.Type.ADD_CLUSTER,
+            Command.Type.DECLARE_CLUSTER,
             Command.Type.SET_MASTER,
             Command.Type.KEEP_MASTER,
             Command.Type.CONFIGURE_CLUSTER,
@@ -162,6 +164,7 @@ public final class StateMachine {
             case BARRIER -> withoutKeys(false);
             case SET_MASTER -> setMaster(now, index, (SetMaster) command, by);
             case ADD_CLUSTER -> addCluster(now, index, ((AddCluster) command).command());
+            case DECLARE_CLUSTER -> withoutKeys(now.clusters().declare(((DeclareCluster) command).alias()));
             case CONFIGURE_CLUSTER -> configure(now, index, (ConfigureCluster) command);
             case SET_KNOWN -> setKnown(now, (SetKnown) command);
             case SET_DETECTED_MASTER -> setDetectedMaster(now, index, (SetDetectedMaster) command);
@@ -176,11 +179,11 @@ public final class StateMachine {
             case SUSPEND_FAILOVER -> update(now, ((SuspendFailover) command).alias(), StateMachine::suspend);
             case PAUSE -> pause(now, (Pause) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
-            case REMOVE_CLUSTER -> unlessSwitchingOver(
+            case REMOVE_CLUSTER -> remove(
                     now, ((RemoveCluster) command).alias(), cluster -> removeCluster(now, index, cluster));
             case PUT_ENTRY -> putEntry(now, index, (PutEntry) command);
             case DELETE_ENTRY -> deleteEntry(now, index, (DeleteEntry) command);
-            case DELETE_CLUSTER -> unlessSwitchingOver(
+            case DELETE_CLUSTER -> remove(
                     now, ((DeleteCluster) command).alias(), cluster -> deleteCluster(now, index, cluster));
             case RAISE_EPOCH -> raiseEpoch(now, index, (RaiseEpoch) command);
             case BEGIN_GROUP -> beginGroup(now, index, (BeginGroup) command);
@@ -200,7 +203,9 @@ public final class StateMachine {
     private CommandResult setMaster(ReplicatedState now, long index, SetMaster command, String by) {
         long generation = command.generation();
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
-        if (known.isEmpty() && !command.register()) {
+        boolean isAwaited =
+                command.expected() == null && now.clusters().waiting().contains(command.alias());
+        if (known.isEmpty() && !command.register() && !isAwaited) {
             return unknownCluster(command.alias());
         }
         if (known.isPresent()) {
@@ -763,6 +768,16 @@ public final class StateMachine {
                 cluster.master().entries(cluster.prefix(), cluster.alias()));
     }
 
+    /** Removes a cluster that waits for its first master, or else applies {@code removal} to the registered one. */
+    private static CommandResult remove(
+            ReplicatedState now, String alias, Function<RegisteredCluster, CommandResult> removal) {
+        if (!now.clusters().waiting().contains(alias)) {
+            return unlessSwitchingOver(now, alias, removal);
+        }
+        now.clusters().remove(alias);
+        return withoutKeys(true);
+    }
+
     /** Applies a change to a registered cluster, unless {@link #rejectDuringSwitchover} rejects it. */
     private static CommandResult unlessSwitchingOver(
             ReplicatedState now, String alias, Function<RegisteredCluster, CommandResult> change) {
@@ -993,6 +1008,7 @@ public final class StateMachine {
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());
         }
+        old.clusters().waiting().forEach(next.clusters()::declare);
         old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
         next.setNotified(old.notified());

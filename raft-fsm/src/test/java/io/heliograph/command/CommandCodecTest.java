@@ -75,7 +75,8 @@ class CommandCodecTest {
                         "ADVANCE_REPARENT=36",
                         "ABORT_REPARENT=37",
                         "SET_ACK_STATE=38",
-                        "KEEP_MASTER=45");
+                        "KEEP_MASTER=45",
+                        "DECLARE_CLUSTER=46");
     }
 
     static Stream<String> examples() {

@@ -101,6 +101,7 @@ final class Commands {
                         new ClusterSettings(Monitoring.Kind.POSTGRESQL, servers),
                         settings(servers, 5_000)));
         examples.put("command-acknowledge", new Acknowledge("orders", IPV6.address()));
+        examples.put("command-declare-cluster", new Command.DeclareCluster("orders"));
         examples.put("command-suspend-failover", new SuspendFailover("orders"));
         examples.put(
                 "command-set-known",
@@ -248,6 +249,8 @@ final class Commands {
                 PromoteMaster.class,
                 Combinators.combine(Arbitraries.longs(), setMasters(), reparents.map(Reparent::timeline))
                         .as(PromoteMaster::new),
+                Command.DeclareCluster.class,
+                names().map(Command.DeclareCluster::new),
                 SuspendFailover.class,
                 names().map(SuspendFailover::new),
                 AdvanceReparent.class,

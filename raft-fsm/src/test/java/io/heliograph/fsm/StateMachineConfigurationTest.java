@@ -59,6 +59,25 @@ class StateMachineConfigurationTest {
     }
 
     @Test
+    void when_a_cluster_waits_for_its_master_then_snapshots_keep_it_until_one_is_published() {
+        expectReported(new Command.DeclareCluster("orders"));
+        Machine restarted = new Machine();
+        restarted.machine.restore(m.machine.snapshot());
+        Machine restored = new Machine();
+        restored.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        assertThat(restarted.machine.digest()).isEqualTo(m.machine.digest());
+        assertThat(List.of(restarted, restored))
+                .allSatisfy(each ->
+                        assertThat(each.machine.state().clusters().waiting()).containsExactly("orders"));
+
+        m.refused(Machine.setMaster("orders", "db1:3306", "db2:3306", false));
+        m.done(Machine.setMaster("orders", "db1:3306", null, false));
+
+        assertThat(m.done(new Command.DeclareCluster("orders")).changed()).isFalse();
+        assertThat(m.machine.state().clusters().waiting()).isEmpty();
+    }
+
+    @Test
     void when_a_command_is_routine_or_changes_nothing_then_it_is_not_reported() {
         m.done(ADD);
         m.done(m.configure("orders", SETTINGS));

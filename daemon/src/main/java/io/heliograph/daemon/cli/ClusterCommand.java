@@ -1,10 +1,12 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -12,13 +14,14 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph cluster}. */
 @Command(
         name = "cluster",
-        description = "Add, configure, list, show and remove database clusters.",
+        description = "Add, configure, list, show, export and remove database clusters.",
         footer = {"heliograph cluster add orders db1:3306", "heliograph cluster list"},
         subcommands = {
             ClusterAddCommand.class,
             ClusterConfigureCommand.class,
             ClusterCommand.ListAll.class,
             ClusterShowCommand.class,
+            ClusterCommand.Export.class,
             ClusterCommand.Remove.class
         })
 final class ClusterCommand {
@@ -37,7 +40,7 @@ final class ClusterCommand {
 
         @Override
         public Integer call() {
-            JsonNode clusters = api().get("/v1/clusters" + (consistent ? "?consistent=true" : ""));
+            JsonNode clusters = api().get("/v1/clusters?waiting=true" + (consistent ? "&consistent=true" : ""));
             noteAge(clusters);
             return print(clusters, () -> {
                 Table table = new Table(
@@ -61,12 +64,32 @@ final class ClusterCommand {
         }
 
         private static String condition(JsonNode cluster) {
+            if (cluster.path("waiting").asBoolean()) {
+                return "waits for its first publish";
+            }
             String name = cluster.path("condition").asText("none");
             String condition = name.equals("none")
                     ? ""
                     : name + ": " + cluster.path("message").asText();
             String keys = cluster.path("blank").asBoolean() ? "keys are empty" : "";
             return condition + (condition.isEmpty() || keys.isEmpty() ? "" : "; ") + keys;
+        }
+    }
+
+    /** {@code heliograph cluster export}. */
+    @Command(
+            name = "export",
+            description = "Print the servers and settings of all clusters, as a file for heliograph apply.",
+            footer = "heliograph cluster export")
+    static final class Export extends ClientCommand {
+        @Override
+        public Integer call() {
+            Map<String, JsonNode> clusters = new TreeMap<>();
+            api().get(ApplyCommand.DECLARATIONS)
+                    .path("clusters")
+                    .forEach(cluster -> clusters.put(cluster.path("alias").asText(), cluster.path("declaration")));
+            ObjectNode document = ClustersFile.document(clusters);
+            return print(document, () -> ClustersFile.yaml(document).lines().forEach(this::printLine));
         }
     }
 

@@ -13,7 +13,7 @@ final class CommandRegistry {
     record Task(String heading, List<String> commands) {}
 
     static final List<Task> TASKS = List.of(
-            new Task("Publish masters", List.of("cluster", "publish", "submit", "history", "kv")),
+            new Task("Publish masters", List.of("cluster", "apply", "publish", "submit", "history", "kv")),
             new Task(
                     "Switch over and fail over",
                     List.of("switchover", "failover", "abort", "acknowledge", "pause", "maintenance", "resume")),
@@ -49,6 +49,7 @@ final class CommandRegistry {
             case "member" -> new MemberCommand();
             case "adopt" -> new AdoptCommand();
             case "cluster" -> new ClusterCommand();
+            case "apply" -> new ApplyCommand();
             case "publish" -> new PublishCommand();
             case "switchover" -> new ReparentCommand.Switchover();
             case "failover" -> new ReparentCommand.Failover();

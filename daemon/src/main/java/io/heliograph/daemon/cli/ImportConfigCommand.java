@@ -3,9 +3,12 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.client.ClientCredentials;
+import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.config.HttpsFiles;
 import io.heliograph.daemon.config.OrchestratorImport;
 import io.heliograph.daemon.config.SecretFileWriter;
 import io.heliograph.daemon.config.TokensFile;
@@ -17,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,12 +29,35 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph import-config}. */
 @Command(
         name = "import-config",
-        description = {"Convert an orchestrator.conf.json.", "Lists the settings that could not be converted."},
-        footer = "heliograph import-config /etc/orchestrator.conf.json --to heliograph.yaml")
+        description = {
+            "Convert an orchestrator.conf.json, or the clusters of a running orchestrator.",
+            "Lists the settings that could not be converted."
+        },
+        footer = {
+            "heliograph import-config /etc/orchestrator.conf.json --to heliograph.yaml",
+            "heliograph import-config --api http://orchestrator:3000 --to clusters.yaml"
+        })
 final class ImportConfigCommand extends CliCommand {
 
-    @Parameters(paramLabel = "FILE", description = "The orchestrator.conf.json.")
-    Path file = Path.of("");
+    @Parameters(paramLabel = "FILE", arity = "0..1", description = "The orchestrator.conf.json; optional with --api.")
+    @Nullable
+    Path file;
+
+    @Option(
+            names = "--api",
+            paramLabel = "URL",
+            description =
+                    "Write a file for heliograph apply instead, with the clusters of this orchestrator. Logs in with"
+                            + " $ORCHESTRATOR_AUTH_USER and $ORCHESTRATOR_AUTH_PASSWORD.")
+    @Nullable
+    String api;
+
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description = "With --api: CA certificates that verify orchestrator (PEM).")
+    @Nullable
+    Path ca;
 
     @Option(
             names = "--to",
@@ -49,7 +76,14 @@ final class ImportConfigCommand extends CliCommand {
 
     @Override
     public Integer call() throws ConfigurationException {
-        OrchestratorImport.Result result = read();
+        OrchestratorImport.Result result;
+        if (api != null) {
+            result = new OrchestratorClusters(orchestrator(api), file == null ? "{}" : read(file)).convert();
+        } else if (file != null) {
+            result = OrchestratorImport.run(file.toString(), read(file), group);
+        } else {
+            throw CliException.usage("missing FILE or --api; see heliograph import-config --help");
+        }
         StringBuilder text = new StringBuilder("# Converted from orchestrator's configuration. Check these notes:\n");
         result.notes().forEach(note -> text.append("#   ").append(note).append('\n'));
         text.append(result.yaml());
@@ -70,15 +104,26 @@ final class ImportConfigCommand extends CliCommand {
                 console().printNote("tokens.yaml was not written; use --to");
             }
         } else {
-            printLine("wrote " + target + "; check it with heliograph check-config -f " + target);
+            String check = api == null ? "check-config" : "apply --dry-run";
+            printLine("wrote " + target + "; check it with heliograph " + check + " -f " + target);
             result.notes().forEach(this::printLine);
         }
         return ExitCodes.DONE;
     }
 
-    private OrchestratorImport.Result read() throws ConfigurationException {
+    /** Never sends the user's Heliograph token or certificate. */
+    private ApiClient orchestrator(String url) {
+        HttpsFiles files = new HttpsFiles(Optional.ofNullable(ca), Optional.empty(), Optional.empty());
+        return new ApiClient(
+                List.of(Endpoint.parse(url)),
+                new ClientCredentials(ClientCredentials.ofOrchestrator(console().environment()), files),
+                ClientCommand.DEFAULT_TIMEOUT,
+                line -> {});
+    }
+
+    private static String read(Path file) {
         try {
-            return OrchestratorImport.run(file.toString(), Files.readString(file), group);
+            return Files.readString(file);
         } catch (NoSuchFileException e) {
             throw CliException.usage(file + ": there is no such file");
         } catch (CharacterCodingException e) {

@@ -313,12 +313,7 @@ public final class Main extends ClientCommand {
 
     @Override
     Optional<String> fallbackAuthorization() {
-        CliEnvironment environment = console.environment();
-        String password = environment.variable("ORCHESTRATOR_AUTH_PASSWORD").orElse("");
-        return environment
-                .variable("ORCHESTRATOR_AUTH_USER")
-                .filter(user -> command != null)
-                .map(user -> ClientCredentials.basic(user, password));
+        return command == null ? Optional.empty() : ClientCredentials.ofOrchestrator(console.environment());
     }
 
     /** Output of {@code --version}. */

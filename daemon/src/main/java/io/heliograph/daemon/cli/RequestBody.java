@@ -76,6 +76,10 @@ final class RequestBody {
         return servers.stream().map(RequestBody::address).distinct().toList();
     }
 
+    ObjectNode json() {
+        return json;
+    }
+
     String text() {
         return StreamingJson.text(json);
     }

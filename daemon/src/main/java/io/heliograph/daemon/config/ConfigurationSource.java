@@ -27,7 +27,7 @@ import org.yaml.snakeyaml.error.YAMLException;
 /** A YAML file with the environment variables that override it. Collects the problems found in both. */
 public final class ConfigurationSource {
 
-    private static final int MAX_BYTES = 1024 * 1024;
+    private static final int MIB = 1024 * 1024;
 
     /** Bounds the memory for problems of a hostile file. */
     private static final int MAX_PROBLEMS = 1_000;
@@ -56,10 +56,20 @@ public final class ConfigurationSource {
      * @throws ConfigurationException with all problems so far, when the file cannot be read or is not YAML
      */
     public Section read() throws ConfigurationException {
+        return read(() -> Files.newInputStream(file), 1);
+    }
+
+    /** Opens the content of a file. */
+    public interface Content {
+        InputStream open() throws IOException;
+    }
+
+    /** As {@link #read()}, for content that may come from a pipe, or be larger than 1 MiB. */
+    public Section read(Content content, int maxMiB) throws ConfigurationException {
         LoaderOptions options = new LoaderOptions();
-        options.setCodePointLimit(MAX_BYTES);
+        options.setCodePointLimit(maxMiB * MIB);
         try {
-            return new Section(this, "", new Yaml(options).compose(new StringReader(text())));
+            return new Section(this, "", new Yaml(options).compose(new StringReader(text(content, maxMiB))));
         } catch (NoSuchFileException e) {
             throw fatal(0, "there is no such file");
         } catch (AccessDeniedException e) {
@@ -77,13 +87,13 @@ public final class ConfigurationSource {
         }
     }
 
-    private String text() throws IOException, ConfigurationException {
+    private String text(Content content, int maxMiB) throws IOException, ConfigurationException {
         byte[] bytes;
-        try (InputStream in = Files.newInputStream(file)) {
-            bytes = in.readNBytes(MAX_BYTES + 1);
+        try (InputStream in = content.open()) {
+            bytes = in.readNBytes(maxMiB * MIB + 1);
         }
-        if (bytes.length > MAX_BYTES) {
-            throw fatal(0, "is larger than 1 MiB");
+        if (bytes.length > maxMiB * MIB) {
+            throw fatal(0, "is larger than " + maxMiB + " MiB");
         }
         return StandardCharsets.UTF_8
                 .newDecoder()

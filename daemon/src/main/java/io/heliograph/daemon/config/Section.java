@@ -125,6 +125,16 @@ public final class Section {
         source.add(new Problem(where(key), at(key), message));
     }
 
+    /** As {@link #problem(String, String)}, at the line of the last item with this text in the list under {@code key}. */
+    public void problem(String key, String item, String message) {
+        List<Node> items = node(key) instanceof SequenceNode sequence ? sequence.getValue() : List.of();
+        items.stream()
+                .filter(each ->
+                        each instanceof ScalarNode scalar && scalar.getValue().equals(item))
+                .reduce((first, second) -> second)
+                .ifPresentOrElse(each -> source.problem(lineOf(each), at(key), message), () -> problem(key, message));
+    }
+
     /** File, line and path of {@code key}, for messages about its value. */
     public String place(String key) {
         return where(key) + ": " + at(key);
@@ -136,13 +146,13 @@ public final class Section {
     }
 
     /** Whether the file sets {@code key}. */
-    boolean isWritten(String key) {
+    public boolean isWritten(String key) {
         known.add(key);
         return values.containsKey(key);
     }
 
     /** Whether {@code key} has one value, or none, instead of a list or a block. */
-    boolean isValue(String key) {
+    public boolean isValue(String key) {
         return overridden(key).isPresent() || node(key) instanceof ScalarNode;
     }
 
@@ -172,7 +182,7 @@ public final class Section {
     }
 
     /** Records a problem if {@code key} is not set. */
-    void require(String key) {
+    public void require(String key) {
         if (!has(key)) {
             problem(key, "is missing");
         }
@@ -259,18 +269,18 @@ public final class Section {
     }
 
     /** The block under {@code key}; without keys when {@code key} is not set. */
-    Section section(String key) {
+    public Section section(String key) {
         known.add(key);
         return blocks.computeIfAbsent(key, name -> new Section(source, at(name), node(name)));
     }
 
     /** Whether further problems are still recorded. */
-    boolean acceptsProblems() {
+    public boolean acceptsProblems() {
         return source.acceptsProblems();
     }
 
     /** All keys of this block, in the order of the file. */
-    Set<String> keys() {
+    public Set<String> keys() {
         return values.keySet();
     }
 

@@ -19,7 +19,7 @@ public final class Suggestion {
     /** Like {@link #among}, but also knows other names for a key, including the retired ones. */
     static String forKey(String path, Collection<String> candidates, String typed) {
         return SYNONYMS.entrySet().stream()
-                .filter(synonym -> path.matches(synonym.getKey()))
+                .filter(synonym -> path.matches(synonym.getKey()) && !candidates.contains(typed + "s"))
                 .map(synonym -> "; did you mean '" + synonym.getValue() + "'?")
                 .findFirst()
                 .orElseGet(() -> among(candidates, typed));

@@ -13,6 +13,7 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.AbortApi;
 import io.heliograph.daemon.http.v1.ClusterJson;
 import io.heliograph.daemon.http.v1.ClustersApi;
+import io.heliograph.daemon.http.v1.DeclarationsApi;
 import io.heliograph.daemon.http.v1.EntriesApi;
 import io.heliograph.daemon.http.v1.EpochApi;
 import io.heliograph.daemon.http.v1.EventsApi;
@@ -72,7 +73,9 @@ public final class HttpApi {
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        new SettingsApi(node, topology, service, writes, json).addTo(router);
+        SettingsApi settings = new SettingsApi(node, topology, service, writes, json);
+        settings.addTo(router);
+        new DeclarationsApi(node, topology, service, writes, settings).addTo(router);
         new TopologyApi(node, topology, service, writes).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, topology, service, writes).addTo(router);

@@ -13,7 +13,8 @@ class CompletionCommandTest {
     @Test
     void when_bash_completes_then_it_suggests_commands_and_options() throws Exception {
         assertThat(completed("cl")).containsExactly("cluster");
-        assertThat(completed("cluster", "")).containsExactlyInAnyOrder("add", "configure", "list", "show", "remove");
+        assertThat(completed("cluster", ""))
+                .containsExactlyInAnyOrder("add", "configure", "list", "show", "export", "remove");
         assertThat(completed("publish", "--exp")).containsExactly("--expected");
         assertThat(completed("status", "--output", "")).containsExactly("text", "json");
         assertThat(Run.of("completion", "zsh").out())

@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application writes. */
 class ReparentIT extends ReparentFixture {
@@ -291,6 +292,31 @@ class ReparentIT extends ReparentFixture {
             System.out.printf("MariaDB: no writes for %s ms around an automatic failover%n", application.pauses());
             assertThat(application.missingOn(1)).isEmpty();
         }
+    }
+
+    @Test
+    void when_a_file_is_applied_again_after_a_failover_then_the_new_master_and_the_cooldown_stay(
+            @TempDir Path directory) throws Exception {
+        group.awaitLeader().delete("/v1/clusters/orders").orThrow();
+        replicateSemiSynchronously();
+        String text = "clusters:\n  orders:\n    servers: " + addresses() + "\n    auto-failover: true\n    prefer: ["
+                + address(3) + "]\n";
+        String file =
+                Files.writeString(directory.resolve("clusters.yaml"), text).toString();
+        CliResult added = cli("apply", "-f", file);
+        assertThat(added.stdout()).as(added.stderr()).contains("orders: added; master " + address(1));
+        awaitReady(3);
+
+        databases.server(1).stop();
+        await("the new master").atMost(Patience.seconds(40)).until(() -> master() == 3);
+        String cooldownUntil = topology().at("/monitoring/cooldownUntil").textValue();
+        Files.writeString(Path.of(file), text + "    cooldown: 0s\n");
+
+        CliResult changed = cli("apply", "-f", file, "--prune");
+        assertThat(changed.stdout()).as(changed.stderr()).contains("orders: changed; master " + address(3));
+        assertThat(topology().at("/monitoring/cooldownUntil").textValue())
+                .isNotNull()
+                .isEqualTo(cooldownUntil);
     }
 
     /** Configuration management runs the set-up commands repeatedly, whichever server is the master by then. */

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
+import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.config.HttpsFiles;
 import java.io.IOException;
@@ -56,9 +57,13 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
         }
     }
 
-    /** Header value for HTTP basic authentication, as configured for orchestrator-client. */
-    public static String basic(String user, String password) {
-        return "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
+    /** Header value for HTTP basic authentication, from the variables of orchestrator-client; empty if they name no user. */
+    public static Optional<String> ofOrchestrator(CliEnvironment environment) {
+        String password = environment.variable("ORCHESTRATOR_AUTH_PASSWORD").orElse("");
+        return environment
+                .variable("ORCHESTRATOR_AUTH_USER")
+                .map(user -> "Basic "
+                        + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Omits the secret. */

@@ -8,6 +8,8 @@ public final class ExitCodes {
     public static final int USAGE = 2;
     public static final int NOT_REACHABLE = 3;
     public static final int UNKNOWN = 4;
+    /** {@code apply} failed for some clusters; the others are as the file says. */
+    public static final int PARTIAL = 5;
 
     private ExitCodes() {}
 

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.orchestrator;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -190,6 +191,10 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
             instance.set(name, number(Math.max(lag, 0), lag >= 0));
         }
         instance.set("SecondsSinceLastSeen", number(probe.ageMillis() / 1000, probe.isReachable()));
+        Placement placement = cluster.monitoring().orElseThrow().placement();
+        String rule = placement.preferred().contains(server) ? "prefer" : "neutral";
+        instance.put("DataCenter", placement.dataCentres().getOrDefault(server, ""))
+                .put("PromotionRule", cluster.policy().noPromote().contains(server) ? "must_not" : rule);
         long until = cluster.restrictions().pausedUntil(server);
         instance.put("IsDowntimed", until > System.currentTimeMillis());
         ArrayNode problems = instance.putArray("Problems");

@@ -66,8 +66,8 @@ public record ClusterJson(LocalNode node, Topology topology) {
         cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(cluster, settings)));
     }
 
-    private ObjectNode monitoring(RegisteredCluster cluster, ClusterSettings settings) {
-        FailoverRestrictions restrictions = cluster.restrictions();
+    /** The fields of the schema {@code Monitoring} that an operator configures, and {@code suspended}. */
+    static ObjectNode settings(ClusterSettings settings) {
         FailoverPolicy policy = settings.policy();
         Placement placement = settings.placement();
         ObjectNode json = Json.object().put("kind", settings.kind().name().toLowerCase(Locale.ROOT));
@@ -84,7 +84,12 @@ public record ClusterJson(LocalNode node, Topology topology) {
         json.put("cooldown", Durations.shortText(policy.timing().cooldownMillis()));
         json.set("noPromote", addresses(policy.noPromote()));
         json.set("prefer", addresses(placement.preferred()));
-        json.put("sameDcOnly", placement.isSameDcOnly());
+        return json.put("sameDcOnly", placement.isSameDcOnly());
+    }
+
+    private ObjectNode monitoring(RegisteredCluster cluster, ClusterSettings settings) {
+        FailoverRestrictions restrictions = cluster.restrictions();
+        ObjectNode json = settings(settings);
         json.put("cooldownUntil", deadline(restrictions.cooldownUntil()));
         json.put("pausedUntil", deadline(node.state().pausedUntil(cluster)));
         ArrayNode maintenance = json.putArray("maintenance");

@@ -26,11 +26,7 @@ public record ClustersApi(
         LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, PublishCheck publishCheck) {
 
     public void addTo(Router router) {
-        router.add(
-                        "GET",
-                        "/v1/clusters",
-                        node.read(request ->
-                                ApiResponse.ok(Json.list(clusters(request).map(json::of)))))
+        router.add("GET", "/v1/clusters", node.read(this::list))
                 .add("GET", "/v1/clusters/{alias}", node.read(this::get))
                 .addAsync("DELETE", "/v1/clusters/{alias}", this::remove)
                 .addAsync("PUT", "/v1/clusters/{alias}/master", this::publish)
@@ -40,6 +36,15 @@ public record ClustersApi(
                     return writes.write(request, () -> service.submitAlias(alias));
                 })
                 .addAsync("POST", "/v1/submit", request -> writes.write(request, service::submitAll));
+    }
+
+    private ApiResponse list(ApiRequest request) {
+        Stream<ObjectNode> waiting = request.query("waiting").orElse("false").equals("true")
+                ? node.state().clusters().waiting().stream()
+                        .map(alias ->
+                                node.addAge(Json.object().put("alias", alias).put("waiting", true)))
+                : Stream.of();
+        return ApiResponse.ok(Json.list(Stream.concat(clusters(request).map(json::of), waiting)));
     }
 
     private ApiResponse get(ApiRequest request) {

@@ -79,21 +79,22 @@ public record SettingsApi(
                     ? added
                     : added.with(List.of("the master of " + alias + " stays " + actual
                             + "; only publish, switchover and failover change it"));
-            if (servers.isEmpty()) {
-                return done;
-            }
-            WriteOutcome configured = apply(cluster, patch);
-            return configured instanceof WriteOutcome.Committed second
-                    ? new WriteOutcome.Committed(
-                                    done.revision(),
-                                    done.changed() || second.changed(),
-                                    done.entries(),
-                                    List.of(),
-                                    done.heads(),
-                                    done.warnings())
-                            .with(second.warnings())
-                    : configured;
+            return servers.isEmpty() ? done : combined(done, apply(cluster, patch));
         });
+    }
+
+    /** The outcome of registering a cluster and then configuring it. */
+    static WriteOutcome combined(WriteOutcome.Committed added, WriteOutcome configured) {
+        return configured instanceof WriteOutcome.Committed second
+                ? new WriteOutcome.Committed(
+                                added.revision(),
+                                added.changed() || second.changed(),
+                                added.entries(),
+                                List.of(),
+                                added.heads(),
+                                added.warnings())
+                        .with(second.warnings())
+                : configured;
     }
 
     /** Rejects bad settings, and a replica named as the master, before anything is registered. */
@@ -117,7 +118,7 @@ public record SettingsApi(
     }
 
     /** Commits the new settings as one command. Checks the servers only if the change concerns them, so a repetition needs none to be up. */
-    private WriteOutcome apply(RegisteredCluster cluster, SettingsPatch patch) {
+    WriteOutcome apply(RegisteredCluster cluster, SettingsPatch patch) {
         ClusterSettings current = cluster.settings().orElse(null);
         ClusterSettings next = patch.applyTo(current, cluster.master().address());
         if (next == null) {
@@ -137,9 +138,6 @@ public record SettingsApi(
     }
 
     private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
-        if (next.kind() != Monitoring.Kind.MYSQL) {
-            throw HttpProblem.conflict("automatic failover supports only MySQL and MariaDB");
-        }
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
             WriteOutcome outcome = topology.planner().enableAutoFailover(cluster, next, isForced, service, problems);
@@ -196,7 +194,7 @@ public record SettingsApi(
     }
 
     /** Only an administrator decides where the nodes log in, and which server they trust. */
-    private static void requireAdmin(ApiRequest request, String action) {
+    static void requireAdmin(ApiRequest request, String action) {
         if (!request.isByAdmin()) {
             throw new HttpProblem(
                     ProblemKind.NOT_ALLOWED,

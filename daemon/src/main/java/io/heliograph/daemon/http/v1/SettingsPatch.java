@@ -83,6 +83,9 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
         List<HostPort> servers = servers(current == null ? List.of() : current.servers(), master);
         Monitoring.Kind kind = Fields.kind(body).orElse(current == null ? Monitoring.Kind.MYSQL : current.kind());
         FailoverPolicy policy = policy(current == null ? FailoverPolicy.NONE : current.policy(), servers);
+        if (policy.isAutomatic() && kind != Monitoring.Kind.MYSQL) {
+            throw HttpProblem.conflict("automatic failover supports only MySQL and MariaDB");
+        }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
         return HttpProblem.valid("", () -> new ClusterSettings(kind, servers, policy, placement));
     }

@@ -123,7 +123,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
                                 : notAvailable());
     }
 
-    private static ApiResponse notAvailable() {
+    static ApiResponse notAvailable() {
         return ProblemKind.NOT_AVAILABLE.response(
                 "this node cannot reach a leader", Json.object().put("outcome", "refused"));
     }

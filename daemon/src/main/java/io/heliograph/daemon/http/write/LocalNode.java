@@ -51,8 +51,12 @@ public record LocalNode(
     public RegisteredCluster cluster(String alias) {
         return state().clusters()
                 .get(alias)
-                .orElseThrow(
-                        () -> new HttpProblem(ProblemKind.UNKNOWN_CLUSTER, "no cluster has the alias '" + alias + "'"));
+                .orElseThrow(() -> new HttpProblem(
+                        ProblemKind.UNKNOWN_CLUSTER,
+                        state().clusters().waiting().contains(alias)
+                                ? "the cluster '" + alias + "' waits for its first master; run heliograph publish "
+                                        + alias + " MASTER"
+                                : "no cluster has the alias '" + alias + "'"));
     }
 
     /** Rejects reads until the node has caught up. With {@code consistent=true}, a read sees all earlier commits. */

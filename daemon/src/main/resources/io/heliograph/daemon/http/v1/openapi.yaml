@@ -62,11 +62,41 @@ paths:
       operationId: listClusters
       summary: All clusters with their masters
       x-role: read
-      parameters: [{ $ref: "#/components/parameters/consistent" }, { name: server, in: query, description: "Only monitored clusters with this server.", schema: { $ref: "#/components/schemas/HostPort" } }]
+      parameters: [{ $ref: "#/components/parameters/consistent" }, { name: server, in: query, description: "Only monitored clusters with this server.", schema: { $ref: "#/components/schemas/HostPort" } }, { name: waiting, in: query, description: "Append the clusters that wait for their first master.", schema: { type: boolean, default: false } }]
       responses:
         "200":
           description: Sorted by alias.
-          content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/Cluster" } } } }
+          content: { application/json: { schema: { type: array, items: { oneOf: [{ $ref: "#/components/schemas/Cluster" }, { $ref: "#/components/schemas/WaitingCluster" }] } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/declarations:
+    get:
+      operationId: listDeclarations
+      summary: The servers and settings of all clusters; the node first catches up with the leader
+      x-role: read
+      responses:
+        "200":
+          description: The clusters that wait for their first master, then the others; each sorted by alias.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  role: { description: Of the caller., enum: [read, write, admin] }
+                  clusters:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        alias: { type: string }
+                        master: { description: Null while the cluster waits for its first one., type: [string, "null"] }
+                        inScope: { description: False if the caller's token is limited to other clusters., type: boolean }
+                        suspended: { description: Automatic failover is suspended., type: boolean }
+                        promoting: { description: A switchover or failover has yet to make its candidate writable., type: boolean }
+                        declaration: { $ref: "#/components/schemas/Declaration" }
+                      required: [alias, master, inScope, suspended, promoting, declaration]
+                      additionalProperties: false
+                required: [role, clusters]
+                additionalProperties: false
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -147,6 +177,44 @@ paths:
         - { $ref: "#/components/parameters/wait" }
         - { $ref: "#/components/parameters/timeout" }
       responses: *write
+  /v1/clusters/{alias}/declaration:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    put:
+      operationId: declareCluster
+      summary: Replace the servers and settings of a cluster; never changes the master of a registered one
+      description: >-
+        Idempotent. The fields are those of the schema Declaration; an absent one returns to its default. Needs the role admin if the cluster
+        is monitored before or afterwards. Ends no pause, maintenance, cooldown or suspension. A new cluster with servers gets the only
+        writable one as its master, or 409; if its settings are then refused, it stays registered and unmonitored. A new cluster without
+        servers waits for its first master.
+      x-role: write
+      parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                servers: *servers
+                kind: { description: "Default: mysql.", enum: [mysql, mariadb, postgresql] }
+                dataCentres: *dataCentres
+                autoFailover: { type: boolean }
+                maxDataLoss: { type: string }
+                failoverDelay: { type: string }
+                cooldown: { type: string }
+                noPromote: *servers
+                prefer: *servers
+                sameDcOnly: { type: boolean }
+                force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
+                dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
+              additionalProperties: false
+      responses:
+        "200":
+          description: Committed; after a dry run, only the master.
+          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { type: object, properties: { master: { type: [string, "null"] } }, required: [master], additionalProperties: false }] } } }
+        "202": { description: "Committed, but not delivered to the requested stores before the timeout.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/master:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     put:
@@ -730,6 +798,7 @@ components:
         warnings: { type: array, items: { type: string } }
         serverChanges: { description: "After enabling automatic failover: what was set on the database servers, one line for each step.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
+        master: { description: "After a declaration; null while the cluster waits for its first master.", type: [string, "null"] }
         pausedUntil: { description: After pausing or resuming all clusters., $ref: "#/components/schemas/Deadline" }
       required: [revision, outcome, changed, entries, delivered]
       additionalProperties: false
@@ -755,6 +824,30 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         lastOperation: { description: "Only from GET /v1/clusters/{alias}.", $ref: "#/components/schemas/Operation" }
       required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered]
+      additionalProperties: false
+    WaitingCluster:
+      type: object
+      properties:
+        alias: { type: string }
+        waiting: { const: true }
+        quorum: { $ref: "#/components/schemas/Quorum" }
+        asOf: { $ref: "#/components/schemas/AsOf" }
+      required: [alias, waiting, quorum, asOf]
+      additionalProperties: false
+    Declaration:
+      description: The settings that differ from their defaults, as in Monitoring; empty for an unmonitored cluster.
+      type: object
+      properties:
+        servers: *servers
+        kind: { const: postgresql }
+        dataCentres: *dataCentres
+        autoFailover: { description: Also while it is suspended., const: true }
+        maxDataLoss: { type: string }
+        failoverDelay: { type: string }
+        cooldown: { type: string }
+        noPromote: *servers
+        prefer: *servers
+        sameDcOnly: { const: true }
       additionalProperties: false
     Severity:
       description: "critical: applications cannot write, or the master is unknown. warning: they can, but redundancy is reduced."

@@ -141,6 +141,10 @@ class OpenApiTest {
             call(node, "PUT", "/v1/clusters/orders/master", "{'master':'db3:1','reason':'x'}", 200);
             call(node, "PUT", "/v1/clusters/orders/master", "{'master':'db4:1','expected':'db9:1'}", 409);
             call(node, "POST", "/v1/clusters/orders/submit", "", 200);
+            call(node, "PUT", "/v1/clusters/later/declaration", "{'dryRun':true}", 200);
+            call(node, "PUT", "/v1/clusters/later/declaration", "{}", 200);
+            get(node, "/v1/declarations");
+            get(node, "/v1/clusters?waiting=true");
             call(node, "POST", "/v1/submit", "", 200);
             call(node, "POST", "/v1/clusters/orders/rename", "{'alias':'shop'}", 200);
             call(node, "POST", "/v1/clusters/shop/rename", "{'alias':'orders'}", 200);

@@ -1,0 +1,301 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Progress;
+import io.heliograph.daemon.cli.terminal.StreamingJson;
+import io.heliograph.daemon.config.ConfigurationException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code heliograph apply}: compares the file with the group, and sends requests only for the clusters that differ. */
+@Command(
+        name = "apply",
+        description = {
+            "Set the servers and settings of clusters from a file.",
+            "A setting that the file omits returns to its default, and an omitted server is no longer monitored. Never changes"
+                    + " the master of a registered cluster, and never ends a pause, maintenance, cooldown or suspension."
+                    + " Exits with 5 if some clusters fail."
+        },
+        footer = {"heliograph apply -f clusters.yaml --dry-run", "heliograph apply -f clusters.yaml --prune"})
+final class ApplyCommand extends ClientCommand {
+
+    static final String DECLARATIONS = "/v1/declarations";
+
+    /** Concurrent requests overlap their probes, and share fsyncs of the Raft log. */
+    private static final int PARALLEL_REQUESTS = 16;
+
+    /** The values of {@code result} in the output, in the order of the summary. */
+    private static final List<String> RESULTS = List.of("added", "changed", "removed", "unchanged", "failed");
+
+    @Option(
+            names = {"-f", "--file"},
+            required = true,
+            paramLabel = "FILE",
+            description = "The file of clusters, as cluster export prints it; - for standard input.")
+    Path file = Path.of("");
+
+    @Option(names = "--dry-run", description = "Print the difference, and change nothing.")
+    boolean dryRun;
+
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove the clusters that are not in the file, as far as the token may change them. Their keys stay in the stores.")
+    boolean prune;
+
+    @Option(
+            names = "--force",
+            description = "Enable automatic failover despite the problems that are marked with --force.")
+    boolean force;
+
+    /** The items of {@link #DECLARATIONS}, by alias. */
+    private final Map<String, JsonNode> known = new TreeMap<>();
+
+    /** Consecutive requests that found no quorum or got no response. */
+    private final AtomicInteger unanswered = new AtomicInteger();
+
+    @Override
+    public Integer call() throws ConfigurationException {
+        ApiClient api = api();
+        ClustersFile wanted = ClustersFile.read(file, !prune);
+        JsonNode state = api.get(DECLARATIONS);
+        state.path("clusters")
+                .forEach(cluster -> known.put(cluster.path("alias").asText(), cluster));
+        List<String> pruned = new ArrayList<>();
+        List<String> kept = new ArrayList<>();
+        known.keySet().stream()
+                .filter(alias -> !wanted.clusters.containsKey(alias))
+                .forEach(alias -> (prune && known(alias).path("inScope").asBoolean() ? pruned : kept).add(alias));
+        Map<String, String> taken = owners(kept.stream(), this::current);
+        taken.keySet().removeAll(wanted.shared);
+        boolean isDiffOnly = dryRun && state.path("role").asText().equals("read");
+
+        List<ObjectNode> reports = new ArrayList<>(forEach(
+                wanted.clusters.keySet(),
+                (alias, report) -> declare(isDiffOnly ? null : api, alias, wanted.declaration(alias), taken, report)));
+        Map<String, String> stranded =
+                owners(failed(reports).map(report -> report.path("alias").asText()), wanted::declaration);
+        reports.addAll(forEach(pruned, (alias, report) -> remove(api, alias, stranded, report)));
+
+        ObjectNode output = ApiClient.object().put("dryRun", dryRun);
+        output.putArray("clusters").addAll(reports);
+        output.set("kept", ApiClient.texts(kept));
+        print(output, () -> printText(reports, kept.size()));
+        if (isDiffOnly && !isJson() && reports.stream().anyMatch(report -> report.has("difference"))) {
+            console().printNote("the nodes did not check these changes, because the token has the role read");
+        }
+        List<String> errors = failed(reports)
+                .map(report -> report.path("alias").asText() + ": "
+                        + report.path("error").asText())
+                .toList();
+        if (!errors.isEmpty()) {
+            throw new CliException(
+                    ExitCodes.PARTIAL,
+                    CliException.list(
+                            errors.size() + " of " + reports.size() + " clusters " + (dryRun ? "would fail" : "failed"),
+                            errors));
+        }
+        return ExitCodes.DONE;
+    }
+
+    private JsonNode known(String alias) {
+        return known.getOrDefault(alias, MissingNode.getInstance());
+    }
+
+    private JsonNode current(String alias) {
+        return known(alias).path("declaration");
+    }
+
+    /** The alias of one of these clusters for each of their servers. */
+    private static Map<String, String> owners(Stream<String> aliases, Function<String, JsonNode> declarations) {
+        Map<String, String> owners = new HashMap<>();
+        aliases.forEach(
+                alias -> ClustersFile.servers(declarations.apply(alias)).forEach(server -> owners.put(server, alias)));
+        return owners;
+    }
+
+    private static Stream<ObjectNode> failed(List<ObjectNode> reports) {
+        return reports.stream().filter(report -> report.has("error"));
+    }
+
+    /** Runs an action for each cluster, in parallel, and returns the reports that the actions have filled in. */
+    private List<ObjectNode> forEach(Collection<String> aliases, BiConsumer<String, ObjectNode> action) {
+        ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_REQUESTS);
+        try (Progress progress = progress("applying " + aliases.size() + " clusters")) {
+            List<CompletableFuture<ObjectNode>> reports = aliases.stream()
+                    .map(alias -> CompletableFuture.supplyAsync(() -> report(alias, action), threads))
+                    .toList();
+            return reports.stream().map(CompletableFuture::join).toList();
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    private ObjectNode report(String alias, BiConsumer<String, ObjectNode> action) {
+        ObjectNode report = ApiClient.object()
+                .put("alias", alias)
+                .put("result", "unchanged")
+                .put("master", known(alias).path("master").textValue());
+        try {
+            action.accept(alias, report);
+        } catch (CliException e) {
+            report.put("result", "failed").put("error", report.path("error").asText() + oneLine(e));
+        }
+        return report;
+    }
+
+    private static String oneLine(CliException failure) {
+        return failure.message().replaceFirst("\n *- ", " ").replaceAll("\n *- ", "; ");
+    }
+
+    /**
+     * @param api null to report only the difference
+     * @param taken the alias by server, for the clusters that stay although the file omits them
+     */
+    private void declare(
+            @Nullable ApiClient api,
+            String alias,
+            ObjectNode declaration,
+            Map<String, String> taken,
+            ObjectNode report) {
+        JsonNode current = current(alias);
+        if (known(alias).path("suspended").asBoolean() && declaration.has("autoFailover")) {
+            report.withArrayProperty("warnings")
+                    .add("automatic failover stays suspended; see heliograph cluster show " + alias);
+        }
+        report.put("waiting", declaration.isEmpty() && !report.hasNonNull("master"));
+        if (declaration.equals(current)) {
+            return;
+        }
+        report.put("result", current.isMissingNode() ? "added" : "changed")
+                .set("difference", difference(current, declaration));
+        for (String server : ClustersFile.servers(declaration)) {
+            if (taken.containsKey(server) && !ClustersFile.servers(current).contains(server)) {
+                throw CliException.refused(
+                        ClustersFile.sharedWith(server, taken.get(server) + ", which is not in the file"));
+            }
+        }
+        if (api == null) {
+            return;
+        }
+        if (!dryRun && current.isEmpty() && declaration.has("autoFailover")) {
+            // if the servers are not ready for automatic failover, the cluster is at least monitored
+            put(api, alias, declaration.deepCopy().without("autoFailover"), report);
+            report.put("error", "is now monitored, but ");
+        }
+        put(api, alias, declaration, report);
+        report.remove("error");
+    }
+
+    private void put(ApiClient api, String alias, ObjectNode declaration, ObjectNode report) {
+        String body =
+                StreamingJson.text(declaration.deepCopy().put("dryRun", dryRun).put("force", force));
+        JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
+        report.put("master", response.path("master").textValue());
+        response.path("warnings")
+                .forEach(warning -> report.withArrayProperty("warnings").add(warning));
+    }
+
+    /** @param stranded the alias by server, for the clusters of the file that failed: one may be this cluster under a new alias */
+    private void remove(ApiClient api, String alias, Map<String, String> stranded, ObjectNode report) {
+        for (String server : ClustersFile.servers(current(alias))) {
+            if (stranded.containsKey(server)) {
+                throw CliException.refused(
+                        "not removed, because " + stranded.get(server) + " failed to take over " + server);
+            }
+        }
+        if (known(alias).path("promoting").asBoolean()) {
+            throw CliException.refused("not removed, because a switchover or failover is running");
+        }
+        if (!dryRun) {
+            send(api, "DELETE", ClusterCommand.path(alias), "");
+        }
+        report.put("result", "removed");
+    }
+
+    /** Stops sending once the node is evidently unavailable, instead of waiting for a timeout for each remaining cluster. */
+    private JsonNode send(ApiClient api, String method, String path, String body) {
+        if (unanswered.get() > 2 * PARALLEL_REQUESTS) {
+            throw CliException.refused("not attempted, because the node stopped responding or has no quorum");
+        }
+        try {
+            JsonNode response = api.call(method, path, body);
+            unanswered.set(0);
+            return response;
+        } catch (CliException e) {
+            boolean isUnanswered = e.exitCode() == ExitCodes.NOT_REACHABLE || e.exitCode() == ExitCodes.UNKNOWN;
+            unanswered.updateAndGet(count -> isUnanswered ? count + 1 : 0);
+            throw e;
+        }
+    }
+
+    /** The lines of the cluster's block that disappear and appear, as in a unified diff. */
+    private static JsonNode difference(JsonNode current, JsonNode wanted) {
+        List<String> before = lines(current);
+        List<String> after = lines(wanted);
+        return ApiClient.texts(Stream.concat(
+                        before.stream().filter(line -> !after.contains(line)).map(line -> "- " + line),
+                        after.stream().filter(line -> !before.contains(line)).map(line -> "+ " + line))
+                .toList());
+    }
+
+    private static List<String> lines(JsonNode declaration) {
+        return ClustersFile.block(declaration)
+                .propertyStream()
+                .flatMap(field -> {
+                    JsonNode value = field.getValue();
+                    return field.getKey().equals("servers")
+                            ? value.valueStream().map(server -> "server " + server.asText())
+                            : Stream.of(field.getKey() + " "
+                                    + (value.isArray() ? String.join(", ", ApiClient.strings(value)) : value.asText()));
+                })
+                .toList();
+    }
+
+    private void printText(List<ObjectNode> reports, int kept) {
+        for (ObjectNode report : reports) {
+            String alias = report.path("alias").asText();
+            String result = report.path("result").asText();
+            String master = ClusterText.suffix("; master ", report.path("master"));
+            String remark = report.path("waiting").asBoolean() ? "; waits for its first publish" : master;
+            switch (result) {
+                case "failed" -> printLine(alias + (dryRun ? ": would fail" : ": failed"));
+                case "unchanged" -> {}
+                default -> printLine(alias + ": " + (dryRun ? "would be " : "") + result
+                        + (result.equals("removed") ? "; its keys stay in the stores" : remark));
+            }
+            report.path("difference").forEach(line -> printLine("  " + line.asText()));
+            report.path("warnings")
+                    .forEach(warning -> console().printNote("warning: " + alias + ": " + warning.asText()));
+        }
+        String counts = RESULTS.stream()
+                .map(result -> reports.stream()
+                                .filter(report -> report.path("result").asText().equals(result))
+                                .count() + " " + result)
+                .collect(Collectors.joining(", "));
+        String others = "; " + kept + " not in the file, "
+                + (prune ? "but outside the token's clusters" : "and kept without --prune");
+        printLine((dryRun ? "dry run: " : "") + counts + (kept == 0 ? "" : others));
+    }
+}

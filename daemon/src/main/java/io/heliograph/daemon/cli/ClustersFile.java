@@ -1,0 +1,264 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.config.ConfigurationException;
+import io.heliograph.daemon.config.ConfigurationSource;
+import io.heliograph.daemon.config.Section;
+import io.heliograph.daemon.http.v1.Declaration;
+import io.heliograph.net.HostPort;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.yaml.snakeyaml.DumperOptions;
+import org.yaml.snakeyaml.Yaml;
+
+/**
+ * Reads and writes the file of {@code heliograph apply}; see {@code docs/how-to/clusters-file.md}. Its keys are the options of {@code
+ * cluster configure}. {@link Declaration} judges each value, and this class adds the line to its verdict.
+ */
+final class ClustersFile {
+
+    /** Enough for more than 20,000 clusters of three servers. */
+    private static final int MAX_MIB = 8;
+
+    private static final String SERVERS = "servers";
+    private static final String SHARED = "shared-servers";
+    private static final Pattern CAPITAL = Pattern.compile("[A-Z]");
+
+    /** The servers of a stand-in cluster, for the checks that must not depend on the servers in the file. */
+    private static final List<String> STAND_INS = List.of("a.invalid:1", "b.invalid:1");
+
+    /** {@link Declaration#canonical} declarations by alias, in the order of the file. */
+    final Map<String, ObjectNode> clusters = new LinkedHashMap<>();
+
+    /** Servers that may belong to several clusters. */
+    final Set<String> shared = new HashSet<>();
+
+    /** Alias by server, in lower case, because host names ignore it. */
+    private final Map<String, String> owners = new HashMap<>();
+
+    private ClustersFile() {}
+
+    /**
+     * @param file {@code -} for standard input
+     * @param mayBeEmpty whether a file without clusters is valid
+     * @throws ConfigurationException with all problems of the file
+     */
+    static ClustersFile read(Path file, boolean mayBeEmpty) throws ConfigurationException {
+        boolean isPipe = file.toString().equals("-");
+        ConfigurationSource source = new ConfigurationSource(isPipe ? Path.of("standard input") : file, Map.of());
+        Section root = source.read(() -> isPipe ? System.in : Files.newInputStream(file), MAX_MIB);
+        ClustersFile read = new ClustersFile();
+        root.texts(SHARED, "").forEach(item -> address(root, SHARED, item, item).ifPresent(read.shared::add));
+        root.require("clusters");
+        Section blocks = root.section("clusters");
+        if (!mayBeEmpty && root.isWritten("clusters") && blocks.keys().isEmpty()) {
+            root.problem("clusters", "is empty, so --prune would remove every cluster");
+        }
+        blocks.keys().stream()
+                .takeWhile(alias -> root.acceptsProblems())
+                .forEach(alias -> read.readCluster(blocks, alias));
+        root.done();
+        source.throwProblems();
+        return read;
+    }
+
+    /** @param alias a key of {@link #clusters} */
+    ObjectNode declaration(String alias) {
+        return Objects.requireNonNull(clusters.get(alias));
+    }
+
+    private void readCluster(Section blocks, String alias) {
+        check(() -> Command.checkAlias(alias), message -> blocks.problem(alias, message));
+        if (blocks.isValue(alias)) {
+            // a truncated file must not stop the monitoring of its last cluster
+            blocks.problem(alias, "should list its servers, or be {} for an unmonitored cluster");
+            return;
+        }
+        Section block = blocks.section(alias);
+        List<String> servers = readServers(block, alias);
+        List<String> addresses = RequestBody.addresses(servers);
+        ObjectNode declaration =
+                new RequestBody().list(SERVERS, addresses).dataCentres(servers).json();
+        if (addresses.isEmpty() && !block.keys().isEmpty()) {
+            block.problem(
+                    SERVERS, "should list the master and its replicas; an unmonitored cluster is {}, without settings");
+        }
+        boolean hasServers = !addresses.isEmpty()
+                && check(() -> Declaration.canonical(declaration), message -> block.problem(SERVERS, message));
+        ObjectNode settings = hasServers
+                ? declaration
+                : standIn(addresses.stream()
+                        .limit(Monitoring.MAX_SERVERS - STAND_INS.size())
+                        .toList());
+        for (String field : List.of("kind", "maxDataLoss", "failoverDelay", "cooldown")) {
+            block.text(key(field))
+                    .map(text -> text.equals(RequestBody.NONE)
+                                    && List.of("maxDataLoss", "cooldown").contains(field)
+                            ? "0s"
+                            : text)
+                    .ifPresent(text -> merge(
+                            settings,
+                            ApiClient.object().put(field, text),
+                            message -> block.problem(key(field), message)));
+        }
+        for (String field : List.of("autoFailover", "sameDcOnly")) {
+            block.choice(key(field), List.of("true", "false"))
+                    .filter(text -> hasServers)
+                    .ifPresent(text -> merge(
+                            settings,
+                            ApiClient.object().put(field, text.equals("true")),
+                            message -> block.problem(key(field), message)));
+        }
+        for (String field : List.of("noPromote", "prefer")) {
+            for (String item : block.texts(key(field), "")) {
+                ObjectNode longer = settings.deepCopy().retain(field);
+                longer.withArrayProperty(field).add(item);
+                merge(settings, longer, message -> block.problem(key(field), item, message));
+            }
+        }
+        if (block.keys().contains("master") && block.isWritten("master")) {
+            block.problem(
+                    "master",
+                    "does not belong in the file, because a failover changes it; list it under servers, or use heliograph publish");
+        }
+        block.done();
+        clusters.put(alias, hasServers ? Declaration.canonical(settings) : ApiClient.object());
+    }
+
+    /** Returns the valid items of {@code servers}, as {@code HOST:PORT[@DC]}. */
+    private List<String> readServers(Section block, String alias) {
+        List<String> servers = new ArrayList<>();
+        for (String item : block.texts(SERVERS, "")) {
+            String given = RequestBody.address(item);
+            address(block, SERVERS, item, given).ifPresent(server -> {
+                String owner = owners.put(server.toLowerCase(Locale.ROOT), alias);
+                if (alias.equals(owner)) {
+                    block.problem(SERVERS, item, "lists " + server + " twice");
+                } else if (owner != null && !shared.contains(server)) {
+                    block.problem(SERVERS, item, sharedWith(server, owner));
+                }
+                String normal = server + item.substring(given.length());
+                boolean isValid = merge(
+                        standIn(List.of(server)),
+                        new RequestBody().dataCentres(List.of(normal)).json(),
+                        message -> block.problem(SERVERS, item, message));
+                servers.add(isValid ? normal : server);
+            });
+        }
+        return servers;
+    }
+
+    static String sharedWith(String server, String owner) {
+        return server + " is also a server of " + owner + "; if that is intended, list it under " + SHARED;
+    }
+
+    private static Optional<String> address(Section block, String key, String item, String text) {
+        try {
+            return Optional.of(HostPort.parse(text).toString());
+        } catch (IllegalArgumentException e) {
+            block.problem(key, item, String.valueOf(e.getMessage()));
+            return Optional.empty();
+        }
+    }
+
+    /** A valid declaration that has these servers, however few they are. */
+    private static ObjectNode standIn(List<String> servers) {
+        return new RequestBody()
+                .list(
+                        SERVERS,
+                        Stream.concat(STAND_INS.stream(), servers.stream()).toList())
+                .json();
+    }
+
+    /** Sets these fields of a valid declaration if it stays valid; otherwise reports why not, and returns false. */
+    static boolean merge(ObjectNode declaration, ObjectNode fields, Consumer<String> report) {
+        boolean isValid =
+                check(() -> Declaration.canonical(declaration.deepCopy().setAll(fields)), report);
+        if (isValid) {
+            declaration.setAll(fields);
+        }
+        return isValid;
+    }
+
+    private static boolean check(Runnable check, Consumer<String> report) {
+        try {
+            check.run();
+            return true;
+        } catch (IllegalArgumentException e) {
+            // the problem begins with the key, and the file has no options
+            report.accept(String.valueOf(e.getMessage()).replaceAll("^the field \\w+:? |^--[a-z-]+ |--server ", ""));
+            return false;
+        }
+    }
+
+    private static String key(String field) {
+        return CAPITAL.matcher(field).replaceAll("-$0").toLowerCase(Locale.ROOT);
+    }
+
+    static List<String> servers(JsonNode declaration) {
+        return ApiClient.strings(declaration.path(SERVERS));
+    }
+
+    /** The block of the file for a canonical declaration. */
+    static ObjectNode block(JsonNode declaration) {
+        ObjectNode block = ApiClient.object();
+        declaration.properties().forEach(field -> block.set(key(field.getKey()), field.getValue()));
+        JsonNode dataCentres = block.remove("data-centres");
+        if (dataCentres != null) {
+            block.set(
+                    SERVERS,
+                    ApiClient.texts(servers(declaration).stream()
+                            .map(server -> server + ClusterText.suffix("@", dataCentres.path(server)))
+                            .toList()));
+        }
+        return block;
+    }
+
+    /** The whole file for these canonical declarations, by alias. */
+    static ObjectNode document(Map<String, ? extends JsonNode> declarations) {
+        Set<String> seen = new HashSet<>();
+        Set<String> repeated = new HashSet<>();
+        List<String> all = declarations.values().stream()
+                .flatMap(each -> servers(each).stream())
+                .toList();
+        all.stream()
+                .map(server -> server.toLowerCase(Locale.ROOT))
+                .filter(server -> !seen.add(server))
+                .forEach(repeated::add);
+        List<String> shared = all.stream()
+                .filter(server -> repeated.contains(server.toLowerCase(Locale.ROOT)))
+                .distinct()
+                .sorted()
+                .toList();
+        ObjectNode document = new RequestBody().list(SHARED, shared).json();
+        ObjectNode blocks = document.putObject("clusters");
+        declarations.forEach((alias, declaration) -> blocks.set(alias, block(declaration)));
+        return document;
+    }
+
+    static String yaml(ObjectNode document) {
+        DumperOptions options = new DumperOptions();
+        options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
+        options.setIndentWithIndicator(true);
+        options.setIndicatorIndent(2);
+        return new Yaml(options).dump(new ObjectMapper().convertValue(document, Map.class));
+    }
+}

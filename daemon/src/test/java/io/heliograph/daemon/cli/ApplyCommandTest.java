@@ -1,0 +1,468 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.auth.Authenticator;
+import io.heliograph.daemon.auth.Tokens;
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.daemon.http.Trio;
+import io.heliograph.daemon.http.server.RouteAccessTest;
+import io.heliograph.fsm.ClusterRegistry;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.FreePorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code apply} and {@code cluster export} against a node with a real HTTP server. */
+class ApplyCommandTest {
+
+    private static final HostPort DB1 = HostPort.parse("db1:3306");
+    private static final HostPort DB2 = HostPort.parse("db2:3306");
+    private static final String SERVERS = "servers: [db1:3306, db2:3306, db3:3306]";
+    private static final String ONE_UNCHANGED = "0 added, 0 changed, 0 removed, 1 unchanged, 0 failed";
+
+    @TempDir
+    private Path directory;
+
+    private TestNode node;
+    private Map<String, String> environment = Map.of();
+
+    @BeforeEach
+    void start() throws IOException {
+        node = TestNode.alone();
+    }
+
+    @AfterEach
+    void stop() {
+        node.close();
+    }
+
+    private void use(TestNode other) {
+        node.close();
+        node = other;
+    }
+
+    private Run run(String command) {
+        return Run.with(environment, (command + " -e http://127.0.0.1:" + node.port()).split(" "));
+    }
+
+    private Run done(String command) {
+        Run run = run(command);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        return run;
+    }
+
+    private Run applyText(String text, String... options) {
+        try {
+            Path file = Files.writeString(directory.resolve("clusters.yaml"), text);
+            return run(("apply -f " + file + " " + String.join(" ", options)).strip());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** @param clusters the entries of {@code clusters}, in YAML's flow style */
+    private Run apply(String clusters, String... options) {
+        return applyText("clusters: {" + clusters + "}", options);
+    }
+
+    private static void expectFailed(Run run, String... words) {
+        assertThat(run.err()).contains(words);
+        assertThat(run.exitCode()).isEqualTo(5);
+    }
+
+    private ClusterRegistry clusters() {
+        return node.state.machine().state().clusters();
+    }
+
+    private RegisteredCluster orders() {
+        return clusters().get("orders").orElseThrow();
+    }
+
+    private void addOrders() {
+        done("cluster add orders db1:3306 --server db2:3306 --server db3:3306");
+    }
+
+    private static String servers(FakeDatabase... databases) {
+        return "servers: " + Stream.of(databases).map(FakeDatabase::address).toList();
+    }
+
+    @Test
+    void when_a_file_has_many_errors_then_all_are_reported_with_their_lines_and_nothing_changes() {
+        Run run = applyText(
+                """
+                clusters:
+                  fine: {}
+                  orders:
+                    servers:
+                      - db1:3306@dc 1
+                      - db2
+                      - db3:3306
+                      - db3:3306
+                    cooldwn: 1h
+                    max-data-loss: 1s
+                    auto-failover: maybe
+                    same-dc-only: true
+                    prefer:
+                      - db3:3306
+                      - db9:3306
+                    master: db1:3306
+                  shop:
+                    servers: [DB3:3306]
+                    failover-delay: 11m
+                  fine: {}
+                  a/b: {}
+                  users: {cooldown: 1h}
+                  pg: {servers: [p1:1, p2:1], kind: postgresql, auto-failover: true}
+                  cut:
+                cluster: {}
+                """);
+
+        assertThat(run.err())
+                .hasLineCount(18)
+                .contains(
+                        "yaml:20: clusters.fine: is given twice",
+                        "yaml:5: clusters.orders.servers: the data centre of db1:3306 should be",
+                        "yaml:6: clusters.orders.servers: 'db2' is not host:port",
+                        "yaml:8: clusters.orders.servers: lists db3:3306 twice",
+                        "yaml:9: clusters.orders.cooldwn: is not a known key; did you mean 'cooldown'?",
+                        "yaml:10: clusters.orders.max-data-loss: should be a time from 3s to 50s",
+                        "yaml:11: clusters.orders.auto-failover: 'maybe' is not one of",
+                        "yaml:12: clusters.orders.same-dc-only: needs the data centre of every server",
+                        "yaml:15: clusters.orders.prefer: names db9:3306",
+                        "yaml:16: clusters.orders.master: does not belong in the file",
+                        "yaml:18: clusters.shop.servers: DB3:3306 is also a server of orders",
+                        "yaml:18: clusters.shop.servers: a monitored cluster has 2 to 50",
+                        "yaml:19: clusters.shop.failover-delay: should be a time",
+                        "yaml:21: clusters.a/b: alias 'a/b' contains",
+                        "yaml:22: clusters.users.servers: should list the master",
+                        "yaml:23: clusters.pg.auto-failover: automatic failover supports only MySQL",
+                        "yaml:24: clusters.cut: should list its servers, or be {}",
+                        "yaml:25: cluster: is not a known key; did you mean 'clusters'?");
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(node.log.appended()).isZero();
+    }
+
+    @Test
+    void when_the_file_is_empty_then_nothing_is_pruned() {
+        addOrders();
+        applyText("", "--prune").expectFailure(2, "clusters: is missing");
+        applyText("clusters:\n", "--prune").expectFailure(2, "clusters.yaml:1: clusters: is empty");
+        apply("")
+                .expectDone(
+                        "0 added, 0 changed, 0 removed, 0 unchanged, 0 failed; 1 not in the file, and kept without --prune");
+        assertThat(clusters().all()).hasSize(1);
+    }
+
+    @Test
+    void when_an_export_is_applied_then_nothing_differs_and_nothing_is_appended() {
+        addOrders();
+        node.setPolicy(FailoverPolicy.asynchronous(5_000, List.of(DB2)));
+        done(
+                "cluster configure orders --server db1:3306@a --server db2:3306@a --server db3:3306@b --same-dc-only --prefer db3:3306"
+                        + " --prefer db1:3306 --cooldown 0s --failover-delay 90s");
+        done("cluster add true db4:5432 --server [::1]:5432 --server db3:3306 --kind postgresql");
+        done("cluster add plain db5:3306");
+        node.commit(new Command.DeclareCluster("later"));
+        int appended = node.log.appended();
+
+        String exported = done("cluster export").out();
+
+        assertThat(exported)
+                .isEqualTo(
+                        """
+                shared-servers:
+                  - db3:3306
+                clusters:
+                  later: {}
+                  orders:
+                    servers:
+                      - db1:3306@a
+                      - db2:3306@a
+                      - db3:3306@b
+                    auto-failover: true
+                    max-data-loss: 5s
+                    failover-delay: 90s
+                    cooldown: 0s
+                    no-promote:
+                      - db2:3306
+                    prefer:
+                      - db3:3306
+                      - db1:3306
+                    same-dc-only: true
+                  plain: {}
+                  'true':
+                    kind: postgresql
+                    servers:
+                      - '[::1]:5432'
+                      - db3:3306
+                      - db4:5432
+                """);
+        for (String text : List.of(exported, done("cluster export -o json").out())) {
+            Run.typing(text, false, "apply", "-f", "-", "--prune", "-e", "http://127.0.0.1:" + node.port())
+                    .expectDone("0 added, 0 changed, 0 removed, 4 unchanged, 0 failed");
+        }
+        assertThat(node.log.appended()).isEqualTo(appended);
+    }
+
+    @Test
+    void when_a_setting_or_server_is_absent_then_it_returns_to_its_default_or_is_removed() {
+        done("cluster add orders db1:3306@a --server db2:3306@b --server db3:3306");
+        done(
+                "cluster configure orders --cooldown 5m --failover-delay 5s --max-data-loss 9s --prefer db2:3306 --no-promote db1:3306");
+        RegisteredCluster before = orders();
+        String file = "orders: {servers: [db4:3306, db2:3306, db1:3306@a], kind: mariadb, cooldown: 60m}";
+
+        apply(file, "--dry-run")
+                .expectDone(
+                        "orders: would be changed; master db1:3306",
+                        "  - server db2:3306@b",
+                        "  - server db3:3306",
+                        "  - max-data-loss 9s",
+                        "  - failover-delay 5s",
+                        "  - cooldown 5m",
+                        "  - no-promote db1:3306",
+                        "  - prefer db2:3306",
+                        "  + server db2:3306",
+                        "  + server db4:3306",
+                        "dry run: 0 added, 1 changed, 0 removed, 0 unchanged, 0 failed");
+        assertThat(orders()).isEqualTo(before);
+
+        assertThat(apply(file).exitCode()).isZero();
+        assertThat(orders().policy()).isEqualTo(FailoverPolicy.NONE);
+        apply(file).expectDone(ONE_UNCHANGED);
+    }
+
+    @Test
+    void when_a_cluster_is_changed_then_its_master_restrictions_suspension_and_identities_stay() {
+        addOrders();
+        node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+        done("publish orders db2:3306");
+        node.commit(new Command.SetKnown(
+                "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1"))));
+        node.commit(new Command.SuspendFailover("orders"));
+        done("pause orders --for 1h");
+        done("maintenance db3:3306 --for 1h");
+        RegisteredCluster before = orders();
+
+        Run run = apply("orders: {" + SERVERS + ", auto-failover: true, cooldown: 0s, no-promote: [db3:3306]}");
+
+        assertThat(run.out()).contains("orders: changed; master db2:3306");
+        assertThat(run.err()).contains("automatic failover stays suspended");
+        assertThat(orders().policy().isSuspended()).isTrue();
+        assertThat(orders().withPolicy(before.policy())).isEqualTo(before);
+    }
+
+    @Test
+    void when_a_change_would_drop_the_master_a_pause_or_the_identities_then_only_that_cluster_fails() {
+        addOrders();
+        node.commit(new Command.Pause("orders", DB2, System.currentTimeMillis() + 3_600_000, 0, ""));
+        RegisteredCluster before = orders();
+
+        expectFailed(
+                apply("orders: {servers: [db2:3306, db3:3306]}, next: {}"),
+                "1 of 2 clusters failed",
+                "orders: the servers omit the master, db1:3306");
+        expectFailed(apply("orders: {}"), "would end a pause, maintenance or suspension");
+        expectFailed(apply("orders: {" + SERVERS + ", kind: postgresql}", "--dry-run"), "would discard the identities");
+
+        assertThat(orders()).isEqualTo(before);
+        assertThat(clusters().waiting()).containsExactly("next");
+        done("resume --server db2:3306");
+        assertThat(apply("orders: {}").exitCode()).isZero();
+        assertThat(orders().monitoring()).isEmpty();
+    }
+
+    @Test
+    void when_a_failover_is_running_then_the_cluster_is_neither_changed_nor_pruned() {
+        addOrders();
+        node.masters.beginReparent(
+                "orders",
+                orders().revision().value(),
+                Reparent.of(Reparent.Kind.MANUAL_FAILOVER, DB1, DB2, Reparent.Baseline.NONE, ""),
+                "");
+        RegisteredCluster before = orders();
+
+        expectFailed(apply("orders: {servers: [db1:3306, db3:3306]}"), "a switchover or failover is running");
+        expectFailed(apply("other: {}", "--prune"), "orders: not removed, because a switchover or failover is running");
+
+        assertThat(orders()).isEqualTo(before);
+    }
+
+    @Test
+    void when_a_master_is_published_while_a_new_cluster_is_probed_then_it_stays() throws IOException {
+        use(TestNode.withLogin("dc1", Map.of("dc1", FreePorts.next())));
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            two.fault = sql -> {
+                node.masters.add("orders", two.address(), true);
+                return null;
+            };
+            assertThat(apply("orders: {" + servers(one, two) + "}").out()).contains("master " + two.address());
+            assertThat(orders().master().address()).isEqualTo(two.address());
+        }
+    }
+
+    @Test
+    void when_a_cluster_is_unmonitored_then_it_waits_for_its_first_publish() {
+        apply("legacy: {}, gone: {}")
+                .expectDone(
+                        "legacy: added; waits for its first publish",
+                        "gone: added; waits for its first publish",
+                        "2 added, 0 changed, 0 removed, 0 unchanged, 0 failed");
+        assertThat(node.state.writeSets()).isEmpty();
+        assertThat(node.client.get("/v1/clusters").json()).isEmpty();
+        assertThat(done("cluster list").out()).containsPattern("legacy +off +unmonitored +waits for its first publish");
+        run("cluster show legacy").expectFailure(1, "heliograph publish legacy MASTER");
+
+        done("publish legacy db1:3306");
+        apply("legacy: {}", "--prune")
+                .expectDone(
+                        "gone: removed; its keys stay in the stores",
+                        "0 added, 0 changed, 1 removed, 1 unchanged, 0 failed");
+
+        assertThat(clusters().waiting()).isEmpty();
+        run("publish gone db2:3306").expectFailure(1, "no cluster has the alias 'gone'");
+    }
+
+    @Test
+    void when_a_monitored_cluster_is_new_then_only_the_writable_source_of_all_others_is_published() throws IOException {
+        try (Trio trio = new Trio(Set.of("dc2"));
+                FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true);
+                FakeDatabase three = new FakeDatabase(3, true)) {
+            String file = "orders: {" + servers(one, two, three) + "}";
+            expectFailed(apply(file), "node dc1 has no login");
+            use(trio.dc2);
+            one.follow(two);
+            expectFailed(apply(file), "several servers are writable");
+            two.follow(null);
+            three.follow(one);
+            expectFailed(apply(file), "no server is writable");
+            two.readOnly = false;
+            one.follow(three);
+            expectFailed(apply(file), three.address() + " does not replicate from the writable server");
+            one.follow(two);
+            one.io = "No";
+            expectFailed(apply(file), "no replica is connected");
+            one.io = "Yes";
+            three.down();
+            expectFailed(apply(file), "the probe of " + three.address() + " failed");
+            three.isDown = false;
+            assertThat(apply(file, "--dry-run").out()).contains("orders: would be added; master " + two.address());
+            assertThat(trio.dc1.log.appended() + node.log.appended()).isZero();
+
+            assertThat(apply(file).out()).contains("orders: added; master " + two.address());
+
+            assertThat(orders().monitoring().orElseThrow().servers()).hasSize(3);
+            node = TestNode.alone(); // the trio closes its own nodes
+        }
+    }
+
+    @Test
+    void when_the_servers_are_not_ready_for_automatic_failover_then_the_new_cluster_is_monitored_without_it()
+            throws IOException {
+        use(TestNode.monitoring());
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+            two.variables.put("log_bin", "OFF");
+            String file = "orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: 5s}";
+            expectFailed(apply(file), "orders: is now monitored, but automatic failover of orders would not work");
+            assertThat(orders().monitoring()).isPresent();
+
+            two.variables.put("log_bin", "ON");
+            assertThat(apply(file, "--dry-run").out()).contains("+ auto-failover true");
+            assertThat(orders().policy().isEnabled()).isFalse();
+            assertThat(apply(file).err()).isEmpty();
+            assertThat(orders().policy().isAutomatic()).isTrue();
+        }
+    }
+
+    @Test
+    void when_a_cluster_is_pruned_then_its_keys_stay_unless_its_servers_are_stranded() {
+        addOrders();
+        String renamed = "shop: {" + SERVERS + "}";
+        expectFailed(apply(renamed), "db1:3306 is also a server of orders, which is not in the file");
+        expectFailed(apply(renamed, "--prune"), "orders: not removed, because shop failed to take over db1:3306");
+        assertThat(apply("other: {}", "--prune", "--dry-run").out()).contains("orders: would be removed");
+        assertThat(clusters().all()).hasSize(1);
+
+        assertThat(apply("other: {}", "--prune").exitCode()).isZero();
+
+        assertThat(clusters().all()).isEmpty();
+        assertThat(node.state.writeSet("mysql/master/orders").entries().get(0).value())
+                .isEqualTo("db1:3306");
+    }
+
+    @Test
+    void when_the_token_is_limited_then_it_changes_and_prunes_only_its_own_clusters() throws IOException {
+        Tokens tokens = RouteAccessTest.tokens();
+        use(new TestNode(
+                "dc1",
+                Map.of("dc1", FreePorts.next()),
+                Authenticator.requiring(() -> tokens, InstantSource.system()),
+                null,
+                true));
+        List.of("orders", "eu-old", "payments").forEach(alias -> node.masters.add(alias, DB1, false));
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(DB1, DB2));
+        String file = "orders: {}, eu-new: {}, us-new: {}";
+
+        environment = Map.of("HELIOGRAPH_TOKEN", "reader.secret");
+        assertThat(apply(file, "--dry-run").out())
+                .contains("dry run: 2 added, 1 changed, 0 removed, 0 unchanged, 0 failed");
+        environment = Map.of("HELIOGRAPH_TOKEN", "hook.secret");
+        Run run = apply(file, "--prune");
+
+        expectFailed(
+                run,
+                "2 of 4 clusters failed",
+                "configuring a monitored cluster needs admin",
+                "hook may change only orders, eu-*");
+        assertThat(run.out()).contains("eu-old: removed", "1 not in the file, but outside the token's clusters");
+        assertThat(clusters().all()).extracting(RegisteredCluster::alias).containsExactly("orders", "payments");
+        assertThat(clusters().waiting()).containsExactly("eu-new");
+    }
+
+    @Test
+    void when_the_quorum_is_lost_midway_then_the_rest_is_not_attempted_and_a_repetition_completes() {
+        String file = IntStream.range(0, 100).mapToObj(i -> "c" + i + ": {}").collect(Collectors.joining(", "));
+        node.log.loseLeader();
+        assertThat(apply(file).exitCode()).isEqualTo(3);
+
+        node.log.becomeLeader();
+        node.state.machine().onChange(() -> {
+            if (clusters().waiting().size() == 10) {
+                node.log.loseLeader();
+            }
+        });
+        expectFailed(apply(file), "c99: not attempted");
+
+        node.log.becomeLeader();
+        assertThat(apply(file).exitCode()).isZero();
+        assertThat(clusters().waiting()).hasSize(100);
+    }
+}

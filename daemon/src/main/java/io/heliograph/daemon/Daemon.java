@@ -198,6 +198,7 @@ public final class Daemon implements AutoCloseable {
                         probes(logins::get),
                         () -> logins.get().kinds(),
                         alias -> logins.get().replication(alias),
+                        alias -> logins.get().usersOfCluster(alias),
                         databases.interval(),
                         databases.blankAfter(),
                         hookPrograms(configuration.hooks()),

@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.daemon.config.Configuration.UserLogin;
 import io.heliograph.daemon.db.client.DatabaseLogin;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.runtime.Doctor;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
@@ -23,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -166,6 +168,18 @@ final class DatabaseLogins {
                 password(login),
                 Objects.requireNonNull(tls.get(kind)).context(),
                 files.trustServerKeys());
+    }
+
+    /** The users for MySQL and MariaDB that {@code topology.clusters} overrides for this cluster. */
+    Set<Doctor.User> usersOfCluster(String alias) {
+        Map<Doctor.User, Function<ClusterLogins, @Nullable UserLogin>> all = Map.of(
+                Doctor.User.MONITOR, ClusterLogins::mysql,
+                Doctor.User.ADMIN, ClusterLogins::admin,
+                Doctor.User.REPLICATION, ClusterLogins::replication);
+        return all.entrySet().stream()
+                .filter(each -> user(alias, List.of(each.getValue())) != null)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
     /** The credentials that a cluster's replicas use at a new master; null if none are configured. */

@@ -29,6 +29,7 @@ public final class ServerText {
             1040 1203 1226 53300=Too many connections
             1044 1045 1698=Access denied
             1142 1143 1227 42501=Access denied: a privilege is missing
+            1524=Access denied: unknown user, or its authentication plugin is not loaded
             3118 4151=Access denied: the account is locked
             28000=Access denied: unknown role, or no entry in pg_hba.conf
             28P01=Access denied: password authentication failed

@@ -20,7 +20,9 @@ final class CommandRegistry {
             new Task(
                     "Operate the Raft group",
                     List.of("status", "leader", "member", "snapshot", "adopt", "token", "notify")),
-            new Task("Set up", List.of("init", "bootstrap", "server", "check-config", "import-config", "completion")));
+            new Task(
+                    "Set up",
+                    List.of("init", "bootstrap", "server", "doctor", "check-config", "import-config", "completion")));
 
     /** All commands, in the order of the help text. */
     static final List<String> NAMES =
@@ -64,6 +66,7 @@ final class CommandRegistry {
             case "kv" -> new KvCommand();
             case "snapshot" -> new SnapshotCommand();
             case "token" -> new TokenCommand();
+            case "doctor" -> new DoctorCommand();
             case "check-config" -> new CheckConfigCommand();
             case "import-config" -> new ImportConfigCommand();
             case "completion" -> new CompletionCommand();

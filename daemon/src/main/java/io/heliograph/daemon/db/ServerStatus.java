@@ -63,6 +63,9 @@ public record ServerStatus(
     /** With a shorter semi-sync timeout, replication counts as asynchronous. */
     public static final long DAY_MILLIS = 86_400_000;
 
+    /** With any other, a semi-sync master shows a transaction to clients before a replica has it. */
+    static final String WAIT_POINT = "AFTER_SYNC";
+
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
     public static final int MAX_NET_TIMEOUT_SECONDS = 10;
@@ -383,8 +386,8 @@ public record ServerStatus(
             assignments.add(semiSyncVariable(false, "enabled") + " = 0");
         }
         assignments.add(semiSyncVariable(true, "timeout") + " = " + timeoutMillis);
-        if (!"AFTER_SYNC".equals(settings.getOrDefault(semiSyncVariable(true, "wait_point"), "AFTER_SYNC"))) {
-            assignments.add(semiSyncVariable(true, "wait_point") + " = AFTER_SYNC");
+        if (!WAIT_POINT.equals(settings.getOrDefault(semiSyncVariable(true, "wait_point"), WAIT_POINT))) {
+            assignments.add(semiSyncVariable(true, "wait_point") + " = " + WAIT_POINT);
         }
         if (!waitsWithoutReplicas()) {
             assignments.add(waitNoReplicaVariable() + " = ON");
@@ -429,7 +432,7 @@ public record ServerStatus(
         return (isMariaDb() ? "master_" : "source_") + HEARTBEAT_PERIOD + " = " + (timeout < 2 ? "0.5" : timeout / 2);
     }
 
-    private int shortNetTimeoutSeconds() {
+    int shortNetTimeoutSeconds() {
         return hasLongNetTimeout() ? NET_TIMEOUT_SECONDS : netTimeoutSeconds();
     }
 
@@ -447,8 +450,8 @@ public record ServerStatus(
                 found.add("would fall back to asynchronous replication when isolated: "
                         + semiSyncVariable(true, "timeout") + " is below a day");
             }
-            if (!"AFTER_SYNC".equals(settings.get(waitPoint))) {
-                found.add("exposes transactions before a replica has them: " + waitPoint + " is not AFTER_SYNC");
+            if (!WAIT_POINT.equals(settings.get(waitPoint))) {
+                found.add("exposes transactions before a replica has them: " + waitPoint + " is not " + WAIT_POINT);
             }
             if (!waitsWithoutReplicas()) {
                 found.add("would fall back to asynchronous replication when no replica is connected: "
@@ -477,6 +480,11 @@ public record ServerStatus(
     private int netTimeoutSeconds() {
         return Integer.parseInt(
                 settings.getOrDefault("slave_net_timeout", settings.getOrDefault("replica_net_timeout", "60")));
+    }
+
+    /** {@code read_only} does not stop a MySQL user with all privileges. */
+    public String readOnlyVariable() {
+        return isMariaDb() ? "read_only" : "super_read_only";
     }
 
     // ---- version

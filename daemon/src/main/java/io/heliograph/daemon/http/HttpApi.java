@@ -14,6 +14,7 @@ import io.heliograph.daemon.http.v1.AbortApi;
 import io.heliograph.daemon.http.v1.ClusterJson;
 import io.heliograph.daemon.http.v1.ClustersApi;
 import io.heliograph.daemon.http.v1.DeclarationsApi;
+import io.heliograph.daemon.http.v1.DoctorApi;
 import io.heliograph.daemon.http.v1.EntriesApi;
 import io.heliograph.daemon.http.v1.EpochApi;
 import io.heliograph.daemon.http.v1.EventsApi;
@@ -77,6 +78,7 @@ public final class HttpApi {
         settings.addTo(router);
         new DeclarationsApi(node, topology, service, writes, settings).addTo(router);
         new TopologyApi(node, topology, service, writes).addTo(router);
+        new DoctorApi(node, topology).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, topology, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);

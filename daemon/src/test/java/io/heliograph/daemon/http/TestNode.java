@@ -151,6 +151,7 @@ public final class TestNode implements AutoCloseable {
                         probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
                         () -> probe == null ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
                         alias -> new ReplicationLogin("repl", "secret"),
+                        alias -> Set.of(),
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         hooks,

@@ -35,6 +35,8 @@ public final class Table {
             Map.entry("critical", Colour.RED),
             Map.entry("unreachable", Colour.RED),
             Map.entry("no response", Colour.RED),
+            Map.entry("missing", Colour.RED),
+            Map.entry("unknown", Colour.YELLOW),
             Map.entry("warning", Colour.YELLOW),
             Map.entry("fenced", Colour.YELLOW),
             Map.entry("parked", Colour.YELLOW),

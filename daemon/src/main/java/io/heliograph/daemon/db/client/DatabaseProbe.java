@@ -51,6 +51,12 @@ public final class DatabaseProbe implements AutoCloseable {
     private static final Duration ADDRESS_TTL = Duration.ofSeconds(10);
     private static final Duration STALL_THRESHOLD = Duration.ofMillis(200);
 
+    /** The hosts that replicas connect from, in the column {@code client}. */
+    static final String MYSQL_REPLICA_HOSTS =
+            """
+            select left(host, char_length(host) - locate(':', reverse(host))) as client
+            from information_schema.processlist where command like 'Binlog Dump%'""";
+
     /** Each query needs different privileges, and may fail. A {@code client} row has only the replica's host, not its port. */
     private static final List<String> MYSQL_REPLICAS = List.of(
             "show /*M! slave hosts */ /*!80022 replicas */",
@@ -58,9 +64,7 @@ public final class DatabaseProbe implements AutoCloseable {
             select other.member_host as Host, other.member_port as Port
             from performance_schema.replication_group_members other join performance_schema.replication_group_members self
             on self.member_id = @@global.server_uuid and self.member_role = 'PRIMARY' and other.member_id <> self.member_id""",
-            """
-            select left(host, char_length(host) - locate(':', reverse(host))) as client
-            from information_schema.processlist where command like 'Binlog Dump%'""");
+            MYSQL_REPLICA_HOSTS);
 
     private static final List<String> POSTGRES_REPLICAS = List.of(
             "select coalesce(host(client_addr), 'localhost') as client from pg_stat_replication where state in ('streaming', 'catchup')");
@@ -277,9 +281,9 @@ public final class DatabaseProbe implements AutoCloseable {
         return rows.stream().flatMap(row -> Stream.ofNullable(row.get(column)));
     }
 
-    /** Opens a separate connection to a MySQL or MariaDB server, with the admin login. Fails like {@link #probe}. */
-    CompletableFuture<ServerSession> openSession(HostPort server) {
-        return connect(server, adminLogins)
+    /** Opens a separate connection to a MySQL or MariaDB server, with the admin or the monitoring login. Fails like {@link #probe}. */
+    CompletableFuture<ServerSession> openSession(HostPort server, boolean isAdmin) {
+        return connect(server, isAdmin ? adminLogins : logins)
                 .orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(ServerSession::new);
     }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -74,40 +73,14 @@ public final class MySqlAdmin implements AutoCloseable {
     private static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
             + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
 
-    private static final List<String> MARIADB_PRIVILEGES = List.of(
-            "SLAVE MONITOR",
-            "REPLICATION SLAVE ADMIN",
-            "REPLICATION MASTER ADMIN",
-            "READ_ONLY ADMIN",
-            "CONNECTION ADMIN",
-            "PROCESS",
-            "RELOAD");
-    /** Only the preflight checks need this privilege. */
-    private static final String MARIADB_PREFLIGHT_PRIVILEGE = "BINLOG MONITOR";
-
-    private static final List<String> MYSQL_PRIVILEGES = List.of(
-            "REPLICATION CLIENT",
-            "REPLICATION_SLAVE_ADMIN",
-            "SYSTEM_VARIABLES_ADMIN",
-            "CONNECTION_ADMIN",
-            "PROCESS",
-            "RELOAD");
-    /** For killing an applier, and clients that have this privilege. Without it, a failover is slower at worst, and so is not refused. */
-    private static final String MYSQL_PREFLIGHT_PRIVILEGE = "SYSTEM_USER";
-    /** Required only on a server that runs scheduled events. */
-    private static final List<String> MARIADB_EVENT_PRIVILEGES = List.of("EVENT", "SET USER");
-
-    private static final List<String> MYSQL_EVENT_PRIVILEGES = List.of("EVENT", "SET_ANY_DEFINER", "SYSTEM_USER");
     /** The MySQL version that introduced {@code SET_ANY_DEFINER}, {@code DISABLE ON REPLICA} and {@code SHOW BINARY LOG STATUS}. */
-    private static final String MYSQL_NEW_SYNTAX = "8.2";
+    static final String MYSQL_NEW_SYNTAX = "8.2";
 
     private static final String LOCK_WAIT_TIMEOUT_ERROR = "1205";
     private static final String UNKNOWN_THREAD_ERROR = "1094";
     private static final String KILL_DENIED_ERROR = "1095";
     private static final String ACCESS_DENIED_ERROR = "1227";
     private static final String BACKUP_LOCK_ERROR = "3857";
-
-    private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
 
     private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
 
@@ -206,10 +179,14 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     private ServerSession connect() throws ServerError, IOException {
+        ServerSession open = await(probe.openSession(address, true));
+        open.post(SESSION_SETTINGS);
+        return open;
+    }
+
+    static ServerSession await(CompletableFuture<ServerSession> login) throws ServerError, IOException {
         try {
-            ServerSession open = probe.openSession(address).get();
-            open.post(SESSION_SETTINGS);
-            return open;
+            return login.get();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ServerError error) {
                 throw error;
@@ -325,43 +302,53 @@ public final class MySqlAdmin implements AutoCloseable {
      * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
      */
     public synchronized MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
-        boolean isMariaDb = last.isMariaDb();
-        String roles = isMariaDb
-                ? "NONE"
-                : run("select current_role() as roles").get(0).getOrDefault("roles", "NONE");
-        Set<String> privileges = new TreeSet<>();
-        for (Map<String, String> row :
-                run("show grants" + (roles.equals("NONE") ? "" : " for current_user() using " + roles))) {
-            for (String text : row.values()) {
-                Matcher grant = GRANT.matcher(text);
-                if (grant.matches()) {
-                    privileges.addAll(List.of(grant.group(1).split(", *")));
-                }
-            }
-        }
-        List<String> needed = new ArrayList<>(isMariaDb ? MARIADB_PRIVILEGES : MYSQL_PRIVILEGES);
-        if (!isFailover) {
-            needed.add(isMariaDb ? MARIADB_PREFLIGHT_PRIVILEGE : MYSQL_PREFLIGHT_PRIVILEGE);
-        }
-        if (runsEvents()) {
-            needed.addAll(isMariaDb ? MARIADB_EVENT_PRIVILEGES : MYSQL_EVENT_PRIVILEGES);
-            if (!isMariaDb && ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX)) {
-                needed.replaceAll(privilege -> privilege.equals("SET_ANY_DEFINER") ? "SET_USER_ID" : privilege);
-            }
-        }
-        needed.removeAll(privileges);
-        if (needed.isEmpty() || privileges.contains("ALL PRIVILEGES")) {
+        List<String> needed =
+                Privileges.forAdmin(last.settings().getOrDefault("version", ""), isFailover, runsEvents());
+        List<String> missing = Privileges.missing(session(), last.isMariaDb(), needed);
+        if (missing.isEmpty()) {
             return MissingPrivileges.NONE;
         }
         String user = ServerText.name(run("select current_user() as me").get(0).getOrDefault("me", ""));
-        return new MissingPrivileges(needed.stream().distinct().toList(), "'" + user.replace("@", "'@'") + "'");
+        return new MissingPrivileges(missing, "'" + user.replace("@", "'@'") + "'");
     }
 
-    /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */
-    private synchronized boolean runsEvents() throws ServerError, IOException {
-        return !run("select id from information_schema.processlist"
-                        + " where user = 'event_scheduler' and state = 'Waiting for next activation' limit 1")
-                .isEmpty();
+    /** Whether an event is scheduled. */
+    public synchronized boolean runsEvents() throws ServerError, IOException {
+        return Privileges.runsEvents(session());
+    }
+
+    /** Whether a power failure can remove commits from its binary log. */
+    public synchronized boolean defersBinlogSync() throws ServerError, IOException {
+        return !run("select 1 from dual where @@global.sync_binlog <> 1").isEmpty();
+    }
+
+    /** The IP addresses or host names from which its replicas are connected. */
+    public synchronized List<String> replicaHosts() throws ServerError, IOException {
+        return run(DatabaseProbe.MYSQL_REPLICA_HOSTS + " limit 100").stream()
+                .map(row -> row.getOrDefault("client", ""))
+                .toList();
+    }
+
+    /**
+     * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its password.
+     *
+     * @param names the client's IP address and host name
+     * @throws ServerError if this node's user may not list the accounts
+     */
+    public synchronized boolean hasReplicationAccount(String user, List<String> names) throws ServerError, IOException {
+        // a host is a pattern, or a network with a netmask or a prefix length (MySQL manual, "Specifying Account
+        // Names")
+        String matches = names.stream()
+                .map(name ->
+                        ("? like host or host like '%/%' and inet_aton(substring_index(host, '/', 1)) = inet_aton(?)"
+                                        + " & if(host like '%/%.%', inet_aton(substring_index(host, '/', -1)),"
+                                        + " ~0 << (32 - substring_index(host, '/', -1)))")
+                                .replace("?", "'" + quoted(name) + "'"))
+                .collect(Collectors.joining(" or "));
+        return run("select repl_slave_priv as granted from mysql.user where user = '" + quoted(user) + "' and ("
+                        + matches + ")")
+                .stream()
+                .anyMatch(row -> "Y".equals(row.get("granted")));
     }
 
     /** Why the master's scheduled events would not run here; empty if they would. On MariaDB, enabling the scheduler needs SUPER. */
@@ -396,8 +383,8 @@ public final class MySqlAdmin implements AutoCloseable {
 
     /**
      * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. The server samples its process list for 1.2
-     * s, because heartbeat tools connect only briefly. Connections that have been idle for five minutes are ignored. Finds none unless this
-     * node's user may read the privilege tables.
+     * s, because heartbeat tools connect only briefly. Replicas, and connections that have been idle for five minutes, are ignored. Finds
+     * none unless this node's user may read the privilege tables.
      */
     public synchronized List<String> privilegedClients() throws ServerError, IOException {
         if (!last.isMariaDb()) {
@@ -410,7 +397,7 @@ public final class MySqlAdmin implements AutoCloseable {
                 + " set @found = concat_ws('|', @found, (select group_concat(user, '@', host, ' (connection ', id, ')'"
                 + " separator '|') from information_schema.processlist"
                 + " where find_in_set(user, @users) and user <> substring_index(user(), '@', 1)"
-                + " and not (command = 'Sleep' and time > 300)"
+                + " and not (command = 'Sleep' and time > 300) and command <> 'Binlog Dump'"
                 + " and locate(concat('(connection ', id, ')'), @found) = 0));"
                 + " do sleep(0.002); end while; end");
         return Stream.of(run("select @found as clients")
@@ -637,7 +624,7 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     private String readOnly() {
-        return last.isMariaDb() ? "set global read_only = 1" : "set global super_read_only = 1";
+        return "set global " + last.readOnlyVariable() + " = 1";
     }
 
     private String replicaKeyword() {
@@ -1064,7 +1051,7 @@ public final class MySqlAdmin implements AutoCloseable {
                 + (hasTls && last.isMariaDb() ? ", master_ssl_verify_server_cert = 0" : "");
     }
 
-    private static String quoted(String text) {
+    static String quoted(String text) {
         return text.replace("\\", "\\\\").replace("'", "''");
     }
 

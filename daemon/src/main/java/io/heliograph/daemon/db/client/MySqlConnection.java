@@ -5,6 +5,8 @@ import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
 import java.nio.ByteOrder;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -13,6 +15,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
@@ -61,6 +64,13 @@ final class MySqlConnection extends SqlConnection {
     private static final Pattern RETRIES =
             Pattern.compile("retry-time: \\d{1,9} {1,2}(maximum-)?retries: \\d{1,9}|attempt \\d{1,9}/\\d{1,9}");
 
+    /** MySQL pretends that an unknown user has a random plugin, and 8.4 does not load {@value #NATIVE}. */
+    private static final String PLUGIN_NOT_LOADED = "1524";
+    /** The user is unknown, its password is wrong, or no account matches the host. */
+    private static final Set<String> DENIALS = Set.of("1045", "1698", "1130", PLUGIN_NOT_LOADED);
+    /** The last quoted word of these errors is the client. One with a wildcard must not end up in an account. */
+    private static final Pattern CLIENT = Pattern.compile("'([A-Za-z0-9.:-]{1,255})'[^']*+$");
+
     private enum Step {
         GREETING,
         LOGIN,
@@ -102,7 +112,9 @@ final class MySqlConnection extends SqlConnection {
             ServerError error =
                     ServerError.of(Integer.toString(message.skipBytes(1).readUnsignedShortLE()));
             if (step == Step.GREETING || step == Step.LOGIN) {
-                throw error;
+                throw DENIALS.contains(error.code())
+                        ? denial(connected, error.code(), ServerText.error(error.code()), readRest(message))
+                        : error;
             }
             endQuery(error);
             return;
@@ -151,6 +163,20 @@ final class MySqlConnection extends SqlConnection {
         }
     }
 
+    /**
+     * @param text the server's message, which names the flavour if there was no handshake
+     */
+    private ServerError denial(ChannelHandlerContext connected, String code, String message, String text) {
+        Matcher named = CLIENT.matcher(text);
+        String client = !code.equals(PLUGIN_NOT_LOADED) && named.find()
+                ? named.group(1)
+                : connected.channel().localAddress() instanceof InetSocketAddress local
+                        ? NetUtil.toAddressString(local.getAddress())
+                        : "localhost";
+        String flavour = version.isEmpty() && text.contains("MariaDB") ? "MariaDB" : version;
+        return new ServerError(code, message, new ServerError.Denial(login.user(), client, flavour));
+    }
+
     /** Replaces a replication error, which quotes the statement or the row that failed. */
     private static String describe(String errno, String text) {
         Matcher retries = RETRIES.matcher(text);
@@ -170,7 +196,7 @@ final class MySqlConnection extends SqlConnection {
         if (message.readUnsignedByte() != 10) {
             throw new ServerError("no MySQL server, or one with an unknown protocol");
         }
-        readZeroTerminated(message);
+        version = ServerText.name(readZeroTerminated(message));
         message.skipBytes(Integer.BYTES);
         scramble = new byte[SCRAMBLE];
         message.readBytes(scramble, 0, FIRST_SCRAMBLE);
@@ -223,10 +249,16 @@ final class MySqlConnection extends SqlConnection {
         } else if (first == EOF) {
             String method = readZeroTerminated(message);
             if (!method.equals(NATIVE) && !method.equals(SHA2)) {
-                throw new ServerError(
+                // without a response, the server counts a handshake error, and blocks this host after
+                // max_connect_errors
+                send(connected, sequence + 1, connected.alloc().buffer().writeByte(0));
+                throw denial(
+                        connected,
+                        "",
                         "login with " + ServerText.name(method) + " is not supported; use " + SHA2 + " or " + NATIVE
                                 + ". MySQL also says this if it does not know user " + login.user()
-                                + " at the address of this node");
+                                + " at the address of this node",
+                        "");
             }
             message.readBytes(scramble);
             send(connected, sequence + 1, connected.alloc().buffer().writeBytes(proof(method)));

@@ -1,13 +1,23 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.kv.ServerText;
+import org.jspecify.annotations.Nullable;
 
 /** An error or invalid response from a database server. It shows that the server is up. */
 public final class ServerError extends Exception {
 
     private static final long serialVersionUID = 1L;
 
+    /**
+     * What a MySQL or MariaDB server reveals when it rejects a user or its password.
+     *
+     * @param client this node's IP address or host name, as the server sees it; has no wildcards
+     * @param version contains {@code MariaDB} for that flavour; has no number if the server has rejected the host before its handshake
+     */
+    record Denial(String user, String client, String version) {}
+
     private final String code;
+    private final transient @Nullable Denial denial;
 
     /** For a response that this client rejects. */
     ServerError(String message) {
@@ -19,8 +29,13 @@ public final class ServerError extends Exception {
      * @param message shown to every user of the API, so it must not contain the server's own message
      */
     public ServerError(String code, String message) {
+        this(code, message, null);
+    }
+
+    ServerError(String code, String message, @Nullable Denial denial) {
         super(message);
         this.code = code;
+        this.denial = denial;
     }
 
     /** An error that the server has sent. */
@@ -36,6 +51,12 @@ public final class ServerError extends Exception {
     /** Whether PostgreSQL is starting, recovering or shutting down (SQLSTATE 57P03, {@code cannot_connect_now}). */
     boolean isNotServing() {
         return code.equals("57P03");
+    }
+
+    /** Null unless a login has failed that a new account or password would allow. */
+    @Nullable
+    Denial denial() {
+        return denial;
     }
 
     String code() {

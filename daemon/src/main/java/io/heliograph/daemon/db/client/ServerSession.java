@@ -74,6 +74,15 @@ final class ServerSession implements AutoCloseable {
         return !connection.lost.isDone() && connection.isOpen();
     }
 
+    String user() {
+        return connection.login.user();
+    }
+
+    /** The version that the server has sent in its handshake. */
+    String version() {
+        return connection.version;
+    }
+
     /** Whether the connection has TLS. */
     boolean hasTls() {
         return connection.login.tls() != null;

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
@@ -67,7 +68,8 @@ final class StatusQueries {
 
     private static final Set<String> GTIDS = Set.of("position", "history", "Gtid_IO_Pos", "Retrieved_Gtid_Set");
 
-    private static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", "1142");
+    static final String TABLE_DENIED_ERROR = "1142";
+    static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", TABLE_DENIED_ERROR);
     /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
     private static final String OLDEST_MARIADB = "10.10";
 
@@ -153,10 +155,8 @@ final class StatusQueries {
             Throwable failure, Map<String, String> settings, boolean isGroup, boolean isMariaDb) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())) {
-            String privilege = isGroup
-                    ? "select on performance_schema.replication_group_members"
-                    : isMariaDb ? "slave monitor" : "replication client";
-            cause = new ServerError(error.code(), "the user needs the privilege " + privilege);
+            cause = new ServerError(
+                    error.code(), "the user needs the privilege " + Privileges.forProbe(isMariaDb, isGroup));
         } else if (cause instanceof ServerError error && error.code().equals(SYNTAX_ERROR)) {
             cause = unsupportedVersion(settings)
                     .map(text -> new ServerError(SYNTAX_ERROR, "it " + text))
@@ -282,10 +282,9 @@ final class StatusQueries {
     private static List<String> promotionBlockers(Map<String, String> settings, List<Map<String, String>> sources) {
         Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
         List<String> found = new ArrayList<>();
-        if (!ServerStatus.isOn(settings.get("log_bin"))
-                || !(ServerStatus.isOn(settings.get("log_slave_updates"))
-                        || ServerStatus.isOn(settings.get("log_replica_updates")))) {
-            found.add("does not write replicated transactions to a binary log (log_bin, log_slave_updates)");
+        List<String> off = OptionFile.missingForBinaryLog(settings);
+        if (!off.isEmpty()) {
+            found.add("does not write replicated transactions to a binary log (" + String.join(", ", off) + ")");
         }
         if (FILTERS.stream().anyMatch(filter -> !row.getOrDefault(filter, "").isEmpty())) {
             found.add("has replication filters");

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -358,6 +359,13 @@ public final class FailoverSetup {
     /** Settings that are advisable, but are not set; one line each. */
     public List<String> warnings() {
         return List.copyOf(warnings);
+    }
+
+    /** What the remaining steps would set, by server. */
+    public Map<HostPort, String> plannedSettings() {
+        return steps.stream()
+                .filter(run -> !(run.operation() instanceof Operation.WriteMarker))
+                .collect(Collectors.toMap(Action.Run::server, this::settings, (one, other) -> one + ", " + other));
     }
 
     /** What was set so far, one line for each step. */

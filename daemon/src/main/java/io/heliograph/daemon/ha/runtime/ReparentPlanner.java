@@ -66,8 +66,17 @@ public final class ReparentPlanner {
     private final Supplier<ReplicatedState> state;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Executor threads;
+    private final boolean mayWrite;
 
-    ReparentPlanner(Topology topology, Topology.Settings settings, Supplier<ReplicatedState> state, Executor threads) {
+    /**
+     * @param mayWrite false skips the test that needs a no-op transaction
+     */
+    ReparentPlanner(
+            Topology topology,
+            Topology.Settings settings,
+            Supplier<ReplicatedState> state,
+            Executor threads,
+            boolean mayWrite) {
         this.probe = topology.kinds().contains(Monitoring.Kind.MYSQL)
                 ? settings.probes().get(Monitoring.Kind.MYSQL)
                 : null;
@@ -75,9 +84,10 @@ public final class ReparentPlanner {
         this.state = state;
         this.replication = settings.replication();
         this.threads = threads;
+        this.mayWrite = mayWrite;
     }
 
-    private PreflightServers connect(RegisteredCluster cluster) {
+    PreflightServers connect(RegisteredCluster cluster) {
         return new PreflightServers(
                 cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server, false), threads);
     }
@@ -194,8 +204,7 @@ public final class ReparentPlanner {
             problems.add("set topology.mysql and topology.replication on every node");
             return unmet;
         }
-        RegisteredCluster planned = cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of()))
-                .withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
+        RegisteredCluster planned = planned(cluster, next);
         try (PreflightServers servers = connect(planned)) {
             FailoverSetup setup = checkFailover(cluster, planned, next, isForced, servers, problems);
             return setup == null || !problems.isEmpty()
@@ -205,6 +214,29 @@ public final class ReparentPlanner {
             problems.add("a query failed during the checks: " + e.getMessage());
             return unmet;
         }
+    }
+
+    /**
+     * Runs the checks of {@link #enableAutoFailover} with a monitored cluster's current settings, and nothing else.
+     *
+     * @return the dynamic variables that it would set, by server
+     */
+    Map<HostPort, String> checkAutoFailover(
+            RegisteredCluster cluster, PreflightServers servers, List<String> problems) {
+        ClusterSettings settings = cluster.settings().orElseThrow();
+        try {
+            FailoverSetup setup =
+                    checkFailover(cluster, planned(cluster, settings), settings, false, servers, problems);
+            return setup == null ? Map.of() : setup.plannedSettings();
+        } catch (ServerError | IOException e) {
+            problems.add("a query failed during the checks: " + e.getMessage());
+            return Map.of();
+        }
+    }
+
+    private static RegisteredCluster planned(RegisteredCluster cluster, ClusterSettings next) {
+        return cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of()))
+                .withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
     }
 
     /** Adds the requirements that no dynamic variable meets to the problems. Returns null if the master has not responded. */
@@ -344,8 +376,8 @@ public final class ReparentPlanner {
      * @param mustCatchUp true for a switchover, where applications would wait for the candidate's backlog; otherwise progress is enough
      * @return the first test that fails
      */
-    private static Optional<Blocker> testReplication(
-            PreflightServers servers, HostPort from, HostPort to, boolean mustCatchUp) throws ServerError, IOException {
+    private Optional<Blocker> testReplication(PreflightServers servers, HostPort from, HostPort to, boolean mustCatchUp)
+            throws ServerError, IOException {
         String filter = servers.get(from).binlogFilter();
         if (!filter.isEmpty()) {
             return Optional.of(new Blocker(
@@ -358,6 +390,9 @@ public final class ReparentPlanner {
         String problem = servers.get(from).testReplicationFrom(to);
         if (!problem.isEmpty()) {
             return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, problem));
+        }
+        if (!mayWrite) {
+            return Optional.empty();
         }
         GtidSet before = servers.get(to).last().executed();
         GtidSet written;

@@ -50,6 +50,7 @@ public final class Topology implements AutoCloseable {
      * @param probes connections to database servers by type
      * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of other types
      * @param replication the replication user for a cluster's alias; null for none
+     * @param usersOfCluster the users that are configured for a cluster's alias, instead of for all clusters
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks the programs that are configured
@@ -59,6 +60,7 @@ public final class Topology implements AutoCloseable {
             Map<Monitoring.Kind, DatabaseProbe> probes,
             Supplier<Set<Monitoring.Kind>> kinds,
             Function<String, @Nullable ReplicationLogin> replication,
+            Function<String, Set<Doctor.User>> usersOfCluster,
             Duration replicaInterval,
             Duration blankAfter,
             Map<Hook, Path> hooks,
@@ -71,6 +73,7 @@ public final class Topology implements AutoCloseable {
     private final Supplier<List<String>> undeliverable;
     private final LiveEnvironment environment;
     private final EventLoop loop;
+    private final Doctor doctor;
     private final ExecutorService preflightThreads = LiveEnvironment.pool("preflight", 64);
 
     /**
@@ -92,6 +95,7 @@ public final class Topology implements AutoCloseable {
         this.named = named;
         this.environment = new LiveEnvironment(log, machine::state, writes, settings, undelivered);
         this.loop = environment.loop();
+        this.doctor = new Doctor(log, this, settings, preflightThreads);
     }
 
     /** Starts to monitor the clusters. */
@@ -141,7 +145,15 @@ public final class Topology implements AutoCloseable {
     }
 
     public ReparentPlanner planner() {
-        return new ReparentPlanner(this, settings, machine::state, preflightThreads);
+        return planner(true);
+    }
+
+    ReparentPlanner planner(boolean mayWrite) {
+        return new ReparentPlanner(this, settings, machine::state, preflightThreads, mayWrite);
+    }
+
+    public Doctor doctor() {
+        return doctor;
     }
 
     List<String> undeliverable() {

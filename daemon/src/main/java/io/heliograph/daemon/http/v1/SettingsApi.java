@@ -148,14 +148,19 @@ public record SettingsApi(
         }
     }
 
-    /** Warns if this node has no login, or if its account accepts the password from any host. */
+    /** Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from any host. */
     private List<String> loginWarnings(String alias, ClusterSettings settings) {
         if (!topology.kinds().contains(settings.kind())) {
             return List.of("node " + node.id() + " cannot monitor these servers: set topology."
                     + settings.kind().name().toLowerCase(Locale.ROOT)
                     + " in its configuration (docs/how-to/monitoring.md)");
         }
-        return probe(alias, settings.kind(), settings.servers()).stream()
+        Collection<ProbeResult> probes = probe(alias, settings.kind(), settings.servers());
+        if (probes.stream().noneMatch(ProbeResult::isReachable)) {
+            return List.of("node " + node.id() + " cannot log in to any server of " + alias + "; run heliograph "
+                    + (settings.kind() == Monitoring.Kind.MYSQL ? "doctor " : "cluster show ") + alias);
+        }
+        return probes.stream()
                 .map(ProbeResult::account)
                 .filter(account -> account.endsWith("@%"))
                 .distinct()

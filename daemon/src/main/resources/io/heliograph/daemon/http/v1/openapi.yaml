@@ -250,6 +250,15 @@ paths:
       responses:
         "200": { description: The topology., content: { application/json: { schema: { $ref: "#/components/schemas/Topology" } } } }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/doctor:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: checkCluster
+      summary: Check what monitoring, switchover and automatic failover need of a cluster's servers; changes nothing
+      x-role: write
+      responses:
+        "200": { description: "The checklist, also if something is missing.", content: { application/json: { schema: { $ref: "#/components/schemas/Checklist" } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/acknowledge:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
@@ -886,6 +895,46 @@ components:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
       required: [kind, servers, dataCentres, autoFailover, suspended, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      additionalProperties: false
+    Checklist:
+      type: object
+      properties:
+        alias: { type: string }
+        master: { $ref: "#/components/schemas/HostPort" }
+        ok: { type: boolean, description: Whether no check is missing or unknown. }
+        checks:
+          type: array
+          items:
+            type: object
+            properties:
+              server: { type: [string, "null"], description: Null for the whole cluster. }
+              neededFor: { type: string, enum: [monitoring, switchover, auto-failover] }
+              state: { type: string, enum: [ok, automatic, warning, unknown, missing], description: "automatic: enabling automatic failover sets it." }
+              message: { type: string }
+            required: [server, neededFor, state, message]
+            additionalProperties: false
+        servers:
+          type: array
+          items:
+            type: object
+            properties:
+              server: { $ref: "#/components/schemas/HostPort" }
+              sql:
+                type: array
+                description: Statements to run on this server, in one session.
+                items:
+                  type: object
+                  properties:
+                    statement: { type: string }
+                    passwordFile: { type: [string, "null"], description: "If not null, append the password in this file as a string literal." }
+                  required: [statement, passwordFile]
+                  additionalProperties: false
+              sqlGaps: { type: array, items: { type: string }, description: Why statements may be missing. }
+              cnf: { type: array, items: { type: string }, description: "Lines for its option file; empty if it cannot be probed." }
+              restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
+            required: [server, sql, sqlGaps, cnf, restartFor]
+            additionalProperties: false
+      required: [alias, master, ok, checks, servers]
       additionalProperties: false
     Topology:
       type: object

@@ -50,6 +50,13 @@ public final class FakeDatabase implements AutoCloseable {
     /** Client that has READ ONLY ADMIN; empty for none. */
     public volatile String privilegedClient = "";
 
+    /** The message with which every login is rejected: error 1130 if it begins with "Host", otherwise 1045; empty for none. */
+    public volatile String denial = "";
+    /** The address that its replicas connect from; empty to list none. Only 127.0.0.1 has a replication account. */
+    public volatile String replicaHost = "";
+    /** The global privileges of every user. */
+    public volatile String privileges = "ALL PRIVILEGES";
+
     public final Map<String, String> variables = new ConcurrentHashMap<>();
     /** Last transaction of each origin. */
     public final Map<Integer, Long> executed = new TreeMap<>();
@@ -241,8 +248,16 @@ public final class FakeDatabase implements AutoCloseable {
             greeting.write(new byte[10]);
             greeting.write("123456789012\0".getBytes(StandardCharsets.UTF_8));
             greeting.write("mysql_native_password\0".getBytes(StandardCharsets.UTF_8));
+            if (denial.startsWith("Host")) {
+                error(out, 0, 1130, denial);
+                return;
+            }
             send(out, 0, greeting.toByteArray());
             read(in);
+            if (!denial.isEmpty()) {
+                error(out, 2, 1045, denial);
+                return;
+            }
             send(out, 2, new byte[] {0, 0, 0, 2, 0, 0, 0});
             while (true) {
                 byte[] packet = read(in);
@@ -397,7 +412,13 @@ public final class FakeDatabase implements AutoCloseable {
             return List.of(Map.of("Variable_name", "Rpl_semi_sync_master_clients", "Value", Long.toString(replicas)));
         }
         if (query.startsWith("show grants")) {
-            return List.of(Map.of("Grants for me", "GRANT ALL PRIVILEGES ON *.* TO `helio`@`%`"));
+            return List.of(Map.of("Grants for me", "GRANT " + privileges + " ON *.* TO `helio`@`%`"));
+        }
+        if (query.startsWith("select left(host") && !replicaHost.isEmpty()) {
+            return List.of(Map.of("client", replicaHost));
+        }
+        if (query.startsWith("select repl_slave_priv") && query.contains("'127.0.0.1'")) {
+            return List.of(Map.of("granted", "Y"));
         }
         if (query.startsWith("select current_role")) {
             return List.of(Map.of("roles", "NONE"));

@@ -359,7 +359,7 @@ class HostileServerTest {
             for (CompletableFuture<?> attempt : List.of(
                     probe.probe(new HostPort("127.0.0.1", port), TIMEOUT),
                     probe.probeOnce(new HostPort("127.0.0.1", port)),
-                    probe.openSession(new HostPort("127.0.0.1", port)))) {
+                    probe.openSession(new HostPort("127.0.0.1", port), true))) {
                 assertThatThrownBy(attempt::join).hasMessageContaining("no administrator has named this server");
             }
             assertThat(probe.replicas(new HostPort("127.0.0.1", port)).join().addresses())

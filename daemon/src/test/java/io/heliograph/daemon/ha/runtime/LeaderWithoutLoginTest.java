@@ -13,6 +13,7 @@ import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class LeaderWithoutLoginTest {
@@ -47,6 +48,7 @@ class LeaderWithoutLoginTest {
                         probes,
                         probes::keySet,
                         alias -> null,
+                        alias -> Set.of(),
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         Map.of(),

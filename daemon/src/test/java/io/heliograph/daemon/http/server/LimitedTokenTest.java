@@ -44,6 +44,7 @@ class LimitedTokenTest {
             new Allowed("DELETE", "/v1/clusters/{alias}/maintenance/{server}", "", 200),
             new Allowed("POST", "/v1/clusters/{alias}/switchover", "{'candidate':'{server}','dryRun':true}", 200),
             new Allowed("POST", "/v1/clusters/{alias}/failover", "{'candidate':'{server}'}", 409),
+            new Allowed("POST", "/v1/clusters/{alias}/doctor", "", 200),
             new Allowed("POST", "/v1/clusters/{alias}/abort", "", 200),
             new Allowed("POST", "/v1/clusters/{alias}/promotion", "{'master':'{server}'}", 404),
             new Allowed("POST", "/v1/clusters/{alias}/submit", "", 200),

@@ -210,6 +210,7 @@ class OpenApiTest {
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
             awaitTopology(node, "/readiness/candidate", two.address().toString());
             call(node, "POST", orders + "/promotion", "{'master':'" + one.address() + "'}", 200);
+            call(node, "POST", orders + "/doctor", "{}", 200);
             assertThat(call(node, "POST", orders + "/switchover", "{'dryRun':true}", 200)
                             .at("/readiness/ready")
                             .asBoolean())

@@ -1,0 +1,202 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Table;
+import io.heliograph.kv.SecretFile;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code heliograph doctor}. */
+@Command(
+        name = "doctor",
+        description = {
+            "Check what a cluster's servers need, and print what is missing.",
+            "Covers monitoring, switchover and automatic failover of MySQL and MariaDB, and changes nothing. The exit code"
+                    + " is 1 if something is missing or could not be checked."
+        },
+        footer = {
+            "heliograph doctor orders",
+            "heliograph doctor orders --sql | mysql -h db1",
+            "heliograph doctor orders --cnf --server db2:3306"
+        })
+final class DoctorCommand extends ClientCommand {
+
+    /** Each of several rounds of queries waits for a server that hangs. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @Parameters(paramLabel = "ALIAS", description = ALIAS)
+    String alias = "";
+
+    @Option(
+            names = "--sql",
+            description = "Print the missing statements instead; those for accounts only for the master.")
+    boolean sql;
+
+    @Option(names = "--cnf", description = "Print the settings to append to the server's option file instead.")
+    boolean cnf;
+
+    @Option(
+            names = "--server",
+            paramLabel = "SERVER",
+            description = "The server that --sql or --cnf is for; default: the master.")
+    @Nullable
+    String server;
+
+    @Option(
+            names = "--passwords",
+            paramLabel = "DIRECTORY",
+            description =
+                    "With --sql: where monitor.password, admin.password and replication.password are; default: beside"
+                            + " cli.yaml.")
+    @Nullable
+    Path passwords;
+
+    @Override
+    public Integer call() {
+        if (sql && cnf) {
+            throw CliException.usage("give either --sql or --cnf");
+        }
+        if ((server != null && !sql && !cnf) || (passwords != null && !sql)) {
+            throw CliException.usage(passwords == null ? "--server needs --sql or --cnf" : "--passwords needs --sql");
+        }
+        if ((sql || cnf) && output == Output.json) {
+            throw CliException.usage("--sql and --cnf print text; without them, the JSON contains both");
+        }
+        String named = server == null ? null : parse(server);
+        JsonNode checklist = api(timeoutOr(TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/doctor", "{}");
+        if (!sql && !cnf) {
+            print(checklist, () -> printChecks(checklist));
+            return checklist.path("ok").asBoolean() ? ExitCodes.DONE : ExitCodes.REFUSED;
+        }
+        String master = checklist.path("master").asText();
+        String address = named == null ? master : named;
+        for (JsonNode remedy : checklist.path("servers")) {
+            if (remedy.path("server").asText().equals(address)) {
+                return sql ? printSql(address, remedy) : printCnf(address, remedy, address.equals(master));
+            }
+        }
+        throw CliException.refused(address + " is not a monitored server of " + alias + "; those are "
+                + String.join(", ", checklist.path("servers").findValuesAsText("server")));
+    }
+
+    private static String parse(String address) {
+        try {
+            return HostPort.parse(address).toString();
+        } catch (IllegalArgumentException e) {
+            throw CliException.usage("--server: " + e.getMessage());
+        }
+    }
+
+    private void printChecks(JsonNode checklist) {
+        Table table = new Table(List.of("SERVER", "NEEDED FOR", "STATE", "CHECK"), "STATE");
+        String previous = "";
+        for (JsonNode check : checklist.path("checks")) {
+            String subject = check.path("server").asText(alias);
+            table.row(
+                    subject.equals(previous) ? "" : subject,
+                    check.path("neededFor").asText(),
+                    check.path("state").asText(),
+                    check.path("message").asText());
+            previous = subject;
+        }
+        print(table);
+        printLine("");
+        List<String> states = checklist.path("checks").findValuesAsText("state");
+        printLine(
+                checklist.path("ok").asBoolean()
+                        ? "Nothing is missing."
+                        : Collections.frequency(states, "missing") + " missing, "
+                                + Collections.frequency(states, "unknown") + " unknown.");
+        for (JsonNode remedy : checklist.path("servers")) {
+            String address = remedy.path("server").asText();
+            if (!remedy.path("sql").isEmpty()) {
+                printLine("Statements for " + address + ": heliograph doctor " + alias + " --sql --server " + address);
+            }
+        }
+        printLine("Option files are not checked; to see what they need: heliograph doctor " + alias
+                + " --cnf --server SERVER");
+    }
+
+    /** Prints nothing unless every password can be read. */
+    private int printSql(String address, JsonNode remedy) {
+        List<String> statements = new ArrayList<>();
+        for (JsonNode each : remedy.path("sql")) {
+            String file = each.path("passwordFile").textValue();
+            statements.add(each.path("statement").asText() + (file == null ? "" : " " + literal(password(file))) + ";");
+        }
+        statements.forEach(out()::println);
+        List<String> gaps = ApiClient.strings(remedy.path("sqlGaps"));
+        if (!gaps.isEmpty()) {
+            throw CliException.refused(CliException.list("the statements for " + address + " may be incomplete", gaps));
+        }
+        console()
+                .printNote(
+                        statements.isEmpty()
+                                ? address + " needs no statement"
+                                : "these statements are for " + address + "; afterwards, run heliograph doctor "
+                                        + alias);
+        return ExitCodes.DONE;
+    }
+
+    private String password(String name) {
+        Path directory = passwords != null
+                ? passwords
+                : console()
+                        .environment()
+                        .settingsFile()
+                        .map(Path::getParent)
+                        .orElseThrow(() -> CliException.usage("--sql needs --passwords, because HOME is not set"));
+        // the node chooses the name, but must not make this command print a token or a key
+        if (!name.matches("[^/\\\\]+\\.password")) {
+            throw CliException.refused("'" + name + "' is not the name of a password file");
+        }
+        Path file = directory.resolve(name);
+        try {
+            return SecretFile.open(file).get();
+        } catch (IOException e) {
+            throw CliException.usage(
+                    (e instanceof NoSuchFileException ? file + " does not exist" : "cannot use " + e.getMessage())
+                            + "; copy the nodes' password there, or name its directory with --passwords");
+        }
+    }
+
+    private static String literal(String text) {
+        return "'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
+    }
+
+    private int printCnf(String address, JsonNode remedy, boolean isMaster) {
+        if (remedy.path("cnf").isEmpty()) {
+            throw CliException.refused("the settings of " + address + " are unknown, because it cannot be probed; run"
+                    + " heliograph doctor " + alias);
+        }
+        printLine(""); // the file may not end with a line break
+        printLine("[mysqld]");
+        printLine("# For Heliograph, which cannot read option files: includes settings that are already in effect.");
+        ApiClient.strings(remedy.path("cnf")).forEach(this::printLine);
+        List<String> restartFor = ApiClient.strings(remedy.path("restartFor"));
+        console()
+                .printNote(
+                        restartFor.isEmpty()
+                                ? address + " needs no restart"
+                                : "restart " + address + " for " + String.join(", ", restartFor));
+        if (isMaster && !restartFor.isEmpty()) {
+            console()
+                    .printNote("the master will restart read-only: switch over first, or run set global read_only = 0"
+                            + " on it afterwards");
+        }
+        return ExitCodes.DONE;
+    }
+}

@@ -1,0 +1,79 @@
+package io.heliograph.daemon.db;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the option file of a MySQL or MariaDB server must contain, whatever its role. It never enables semi-sync: a replica that restarts
+ * during a failover could acknowledge writes of the old master, and a master must wait for ACKs only once it has replicas.
+ *
+ * @param lines for the section {@code [mysqld]}; includes values that are already in effect, because they may not survive a restart
+ * @param restartFor the variables and plugins among them that are not in effect, and that only a restart loads
+ */
+public record OptionFile(List<String> lines, List<String> restartFor) {
+
+    /** For a server that could not be probed. */
+    public static final OptionFile UNKNOWN = new OptionFile(List.of(), List.of());
+
+    /**
+     * @param master supplies the semi-sync settings that must follow the role
+     * @param isLossless whether automatic failover relies on semi-sync
+     * @param isPromotable false for a replica that is never promoted, and sends no ACKs
+     * @param runsEvents whether the master has scheduled events
+     */
+    public static OptionFile of(
+            ServerStatus status, ServerStatus master, boolean isLossless, boolean isPromotable, boolean runsEvents) {
+        List<String> lines = new ArrayList<>();
+        List<String> restartFor = new ArrayList<>();
+        lines.add(status.readOnlyVariable() + " = 1");
+        lines.add(status.netTimeoutVariable() + " = " + status.shortNetTimeoutSeconds());
+        if (!isPromotable) {
+            return new OptionFile(lines, restartFor);
+        }
+        restartFor.addAll(missingForBinaryLog(status.settings()));
+        if (restartFor.contains("log_bin")) {
+            lines.add("log_bin"); // otherwise, this line would replace the name of the existing binary log
+        }
+        lines.add(logUpdatesVariable(status.settings()) + " = 1");
+        if (runsEvents) {
+            lines.add("event_scheduler = ON");
+        }
+        if (!isLossless) {
+            return new OptionFile(lines, restartFor);
+        }
+        List<String> sides = semiSyncSides(status);
+        if (!status.supportsSemiSync()) {
+            // loaded plugins survive a restart anyway, and MySQL logs an error for one that it finds twice
+            sides.forEach(side -> lines.add("plugin_load_add = semisync_" + side + ".so"));
+            restartFor.add("the semi-sync plugins, unless you install them with --sql");
+        }
+        // "loose" lets MySQL start without the plugin
+        String prefix = (status.isMariaDb() ? "" : "loose_") + "rpl_semi_sync_" + sides.get(0);
+        lines.add("sync_binlog = 1");
+        lines.add(prefix + "_timeout = " + Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS));
+        lines.add(prefix + "_wait_point = " + ServerStatus.WAIT_POINT);
+        if (status.isMariaDb()) {
+            lines.add("init_rpl_role = SLAVE"); // every version accepts it; it has an effect since 10.11.9 and 11.4.3
+        }
+        return new OptionFile(lines, restartFor);
+    }
+
+    /** The variables that must be on, but are not, for a server to pass replicated transactions on. Neither is dynamic. */
+    public static List<String> missingForBinaryLog(Map<String, String> settings) {
+        return List.of("log_bin", logUpdatesVariable(settings)).stream()
+                .filter(variable -> !ServerStatus.isOn(settings.get(variable)))
+                .toList();
+    }
+
+    private static String logUpdatesVariable(Map<String, String> settings) {
+        return settings.containsKey("log_replica_updates") ? "log_replica_updates" : "log_slave_updates";
+    }
+
+    /** The words for the two sides in the names of semi-sync's plugins and variables. MySQL cannot mix its old and new plugins. */
+    public static List<String> semiSyncSides(ServerStatus status) {
+        boolean hasOldNames = status.settings().containsKey("rpl_semi_sync_master_enabled")
+                || status.settings().containsKey("rpl_semi_sync_slave_enabled");
+        return hasOldNames ? List.of("master", "slave") : List.of("source", "replica");
+    }
+}

@@ -1,0 +1,53 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.daemon.db.OptionFile;
+import io.heliograph.daemon.db.Statement;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of {@code heliograph doctor}: what monitoring, switchover and automatic failover need of a cluster's servers.
+ *
+ * @param checks by server in the order of the cluster, then those of the whole cluster; within each, by {@link Need}
+ * @param remedies one for each server
+ */
+public record Checklist(List<Check> checks, List<Remedy> remedies) {
+
+    /** Each also needs everything that the previous ones need. The names are part of the API, as are those of {@link State}. */
+    public enum Need {
+        MONITORING,
+        SWITCHOVER,
+        AUTO_FAILOVER
+    }
+
+    /** The result of one check. */
+    public enum State {
+        OK,
+        /** Enabling automatic failover sets it. */
+        AUTOMATIC,
+        /** Recommended, or temporary; no command is refused because of it. */
+        WARNING,
+        /** It could not be checked. */
+        UNKNOWN,
+        MISSING
+    }
+
+    /**
+     * @param server null for the whole cluster
+     * @param message one line
+     */
+    public record Check(@Nullable HostPort server, Need need, State state, String message) {}
+
+    /**
+     * What an administrator can apply to one server.
+     *
+     * @param sqlGaps what the statements may leave out, because a node or the server did not respond; one line each
+     */
+    public record Remedy(HostPort server, List<Statement> sql, List<String> sqlGaps, OptionFile optionFile) {}
+
+    /** Whether nothing is missing or unknown. */
+    public boolean isOk() {
+        return checks.stream().noneMatch(check -> check.state() == State.MISSING || check.state() == State.UNKNOWN);
+    }
+}

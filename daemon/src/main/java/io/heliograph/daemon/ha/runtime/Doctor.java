@@ -1,0 +1,546 @@
+package io.heliograph.daemon.ha.runtime;
+
+import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.OptionFile;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.client.LoginCheck;
+import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.SetupScript;
+import io.heliograph.daemon.db.client.SetupScript.Account;
+import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.model.Checklist;
+import io.heliograph.daemon.ha.model.Checklist.Check;
+import io.heliograph.daemon.ha.model.Checklist.Need;
+import io.heliograph.daemon.ha.model.Checklist.State;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.ServerText;
+import io.heliograph.net.HostPort;
+import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the {@link Checklist} of a MySQL or MariaDB cluster. Every node tests its own logins; everything else comes from the
+ * {@link ReparentPlanner}. It writes nothing to the servers, but the master opens a temporary replication channel, as in a dry run.
+ *
+ * <p><b>Threads:</b> any; {@link #check} blocks for up to several seconds.
+ */
+public final class Doctor {
+
+    private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(6);
+
+    /** A database user of the nodes. In lower case, it names the password file. */
+    public enum User {
+        MONITOR,
+        ADMIN,
+        REPLICATION
+    }
+
+    private record Request(String alias, List<HostPort> servers) {}
+
+    /**
+     * One node's response.
+     *
+     * @param logins by server, for the monitoring and the admin user; empty if the node has no MySQL login
+     * @param replicationUser empty for none
+     * @param ofCluster the users that are configured for this cluster alone
+     */
+    private record Logins(
+            Map<User, Map<HostPort, Outcome<LoginCheck>>> logins, String replicationUser, Set<User> ofCluster) {}
+
+    private final String self;
+    private final Topology topology;
+    private final Topology.Settings settings;
+    private final Executor threads;
+    private final GroupQuery<Request, Logins> query;
+
+    Doctor(ReplicatedLog log, Topology topology, Topology.Settings settings, Executor threads) {
+        this.self = log.status().self();
+        this.topology = topology;
+        this.settings = settings;
+        this.threads = threads;
+        this.query =
+                new GroupQuery<>(log, "logins", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::logIn);
+    }
+
+    private CompletableFuture<Logins> logIn(Request request) {
+        Map<User, Map<HostPort, Outcome<LoginCheck>>> logins = new ConcurrentHashMap<>();
+        List<CompletableFuture<?>> running = new ArrayList<>();
+        for (User user : hasLogin() ? List.of(User.MONITOR, User.ADMIN) : List.<User>of()) {
+            Map<HostPort, Outcome<LoginCheck>> results =
+                    logins.computeIfAbsent(user, unused -> new ConcurrentHashMap<>());
+            for (HostPort server : request.servers()) {
+                running.add(CompletableFuture.supplyAsync(
+                                () -> LoginCheck.run(
+                                        Objects.requireNonNull(settings.probes().get(Monitoring.Kind.MYSQL)),
+                                        server,
+                                        user == User.ADMIN),
+                                threads)
+                        .completeOnTimeout(
+                                Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
+                                LOGIN_TIMEOUT.toMillis(),
+                                TimeUnit.MILLISECONDS)
+                        .thenAccept(outcome -> results.put(server, outcome)));
+            }
+        }
+        ReplicationLogin replication = settings.replication().apply(request.alias());
+        return CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> new Logins(
+                        logins,
+                        replication == null ? "" : replication.user(),
+                        settings.usersOfCluster().apply(request.alias())));
+    }
+
+    private boolean hasLogin() {
+        return topology.kinds().contains(Monitoring.Kind.MYSQL);
+    }
+
+    /**
+     * Checks a cluster. A failed query is part of the result, and is not thrown.
+     *
+     * @param cluster must be monitored as MySQL or MariaDB
+     */
+    public Checklist check(RegisteredCluster cluster) {
+        return new Examination(cluster).run();
+    }
+
+    /** The state of one {@link #check}. */
+    private final class Examination {
+        private final RegisteredCluster cluster;
+        private final List<HostPort> servers;
+        private final HostPort master;
+        private final ReparentPlanner planner = topology.planner(false);
+        /** The nodes that responded, by id. */
+        private final Map<String, Logins> nodes = new TreeMap<>();
+
+        private final List<Check> checks = new ArrayList<>();
+        private final Map<HostPort, SetupScript> scripts = new HashMap<>();
+        private final Map<HostPort, OptionFile> optionFiles = new HashMap<>();
+
+        Examination(RegisteredCluster cluster) {
+            this.cluster = cluster;
+            this.servers = cluster.monitoring().orElseThrow().servers();
+            this.master = cluster.master().address();
+        }
+
+        Checklist run() {
+            query.broadcast(new Request(cluster.alias(), servers), LOGIN_TIMEOUT.plusSeconds(2))
+                    .join()
+                    .forEach((member, response) -> checkNode(member.id(), response.orElse(null)));
+            for (User user : List.of(User.MONITOR, User.ADMIN)) {
+                servers.forEach(server -> checkLogins(user, server));
+            }
+            if (hasLogin() && servers.contains(master)) {
+                try (PreflightServers connections = planner.connect(cluster)) {
+                    checkReplicationUser(connections);
+                    checkSettings(connections);
+                    checkOperations(connections);
+                }
+            } else {
+                String cause = hasLogin()
+                        ? "the master " + master + " is not monitored"
+                        : "the node that responded has no login";
+                add(null, Need.SWITCHOVER, State.UNKNOWN, "the servers were not checked: " + cause);
+                servers.forEach(server -> script(server).addGap(cause));
+            }
+            checks.sort(Comparator.comparingInt(
+                            (Check check) -> check.server() == null ? servers.size() : servers.indexOf(check.server()))
+                    .thenComparing(Check::need));
+            return new Checklist(
+                    checks,
+                    servers.stream()
+                            .map(server -> new Checklist.Remedy(
+                                    server,
+                                    script(server).statements(),
+                                    script(server).gaps(),
+                                    optionFiles.getOrDefault(server, OptionFile.UNKNOWN)))
+                            .toList());
+        }
+
+        private void add(@Nullable HostPort server, Need need, State state, String message) {
+            checks.add(new Check(server, need, state, message));
+        }
+
+        private SetupScript script(HostPort server) {
+            return scripts.computeIfAbsent(server, unused -> new SetupScript());
+        }
+
+        // ---- accounts
+
+        private void checkNode(String id, @Nullable Logins response) {
+            String problem = "node " + id;
+            if (response == null) {
+                problem += " does not respond, so that its logins are unknown";
+                add(null, Need.MONITORING, State.UNKNOWN, problem);
+            } else if (response.logins().isEmpty()) {
+                problem += " has no login: set topology.mysql in its configuration";
+                add(null, Need.MONITORING, State.MISSING, problem);
+            } else {
+                nodes.put(id, response);
+                if (response.replicationUser().isEmpty()) {
+                    add(
+                            null,
+                            Need.SWITCHOVER,
+                            State.MISSING,
+                            problem + " has no replication user: set topology.replication in its configuration");
+                }
+                return;
+            }
+            script(master).addGap(problem);
+        }
+
+        private static Outcome<LoginCheck> login(Logins node, User user, HostPort server) {
+            return Objects.requireNonNull(
+                    node.logins().getOrDefault(user, Map.of()).get(server));
+        }
+
+        /** Nodes with the same result share a line. */
+        private void checkLogins(User user, HostPort server) {
+            Need need = user == User.MONITOR ? Need.MONITORING : Need.SWITCHOVER;
+            Map<Check, List<String>> results = new LinkedHashMap<>();
+            nodes.forEach((id, node) -> {
+                Outcome<LoginCheck> outcome = login(node, user, server);
+                results.computeIfAbsent(describe(server, need, outcome), unused -> new ArrayList<>())
+                        .add(id);
+                outcome.result().ifPresent(login -> repair(node, user, login));
+                if (outcome.state() != Outcome.State.OK && server.equals(master)) {
+                    script(master).addGap("node " + id + " cannot log in: " + outcome.message());
+                }
+            });
+            results.forEach((check, ids) ->
+                    add(server, need, check.state(), "from " + String.join(", ", ids) + ": " + check.message()));
+        }
+
+        private static Check describe(HostPort server, Need need, Outcome<LoginCheck> outcome) {
+            LoginCheck login = outcome.value();
+            if (login == null) {
+                State state = outcome.state() == Outcome.State.ERROR ? State.MISSING : State.UNKNOWN;
+                return new Check(server, need, state, "no login: " + outcome.message());
+            } else if (!login.denial().isEmpty()) {
+                return new Check(server, need, State.MISSING, login.user() + " cannot log in: " + login.denial());
+            } else if (!login.missing().isEmpty()) {
+                return new Check(server, need, State.MISSING, login.user() + " lacks " + names(login.missing()));
+            } else if (!login.recommended().isEmpty()) {
+                return new Check(
+                        server, need, State.WARNING, login.user() + " should have " + names(login.recommended()));
+            }
+            return new Check(server, need, State.OK, login.user() + " logs in, and has its privileges");
+        }
+
+        private static String names(List<String> privileges) {
+            return String.join(", ", privileges).toLowerCase(Locale.ROOT);
+        }
+
+        /** On the master, whichever server lacks it. A grant for an account that a replica lacks would stop its applier. */
+        private void repair(Logins node, User user, LoginCheck login) {
+            if (login.missing().isEmpty() && login.recommended().isEmpty()) {
+                return;
+            }
+            Account account = account(node, user, login.user(), login.host());
+            boolean existsEverywhere = servers.stream().allMatch(server -> login(node, user, server)
+                    .result()
+                    .filter(other -> other.denial().isEmpty() && other.host().equals(login.host()))
+                    .isPresent());
+            if (!existsEverywhere) {
+                script(master).create(account);
+            }
+            if (!login.denial().isEmpty()) {
+                script(master).setPassword(account);
+            }
+            script(master).grant(account, login.missing());
+            script(master).grant(account, login.recommended());
+        }
+
+        /** A user with several tasks has the password file of the first. */
+        private Account account(Logins node, User task, String name, String host) {
+            User first = Stream.of(User.MONITOR, User.ADMIN)
+                    .filter(user -> servers.stream()
+                            .flatMap(server -> login(node, user, server).result().stream())
+                            .anyMatch(login -> login.user().equals(name)))
+                    .findFirst()
+                    .orElse(task);
+            return new Account(
+                    name,
+                    host,
+                    (node.ofCluster().contains(first) ? cluster.alias() + "." : "")
+                            + first.name().toLowerCase(Locale.ROOT) + ".password");
+        }
+
+        /**
+         * Only the master can test the password: on a replica, a second channel would disturb the first. For the replicas, the master's
+         * list of accounts must do.
+         */
+        private void checkReplicationUser(PreflightServers connections) {
+            ReplicationLogin login = settings.replication().apply(cluster.alias());
+            Logins node = nodes.get(self);
+            if (login == null || node == null) {
+                return;
+            }
+            Outcome<String> test = testReplication(connections);
+            List<Account> accounts = new ArrayList<>();
+            clientAddresses(connections).forEach((server, addresses) -> {
+                if (addresses.isEmpty()) {
+                    add(server, Need.SWITCHOVER, State.UNKNOWN, "its host name cannot be resolved");
+                    script(master).addGap(server.host() + " cannot be resolved");
+                }
+                for (String address : addresses) {
+                    Account account = account(node, User.REPLICATION, login.user(), address);
+                    accounts.add(account);
+                    checkReplicationAccount(connections, server, account, server.equals(master) ? test : null);
+                }
+            });
+            boolean isDenied = checks.stream()
+                    .anyMatch(check -> check.message().equals(test.value())
+                            && check.message().contains(ServerText.error("1045")));
+            for (Account account : isDenied ? accounts : List.<Account>of()) {
+                script(master).create(account);
+                script(master).setPassword(account);
+                script(master).grantReplication(account);
+            }
+        }
+
+        /**
+         * @param test the result of {@link #testReplication}; null for a replica
+         */
+        private void checkReplicationAccount(
+                PreflightServers connections, HostPort server, Account account, @Nullable Outcome<String> test) {
+            String subject = account.user() + " from " + account.host();
+            String error = test == null ? null : test.value();
+            if ("".equals(error)) {
+                add(server, Need.SWITCHOVER, State.OK, subject + " can replicate");
+                return;
+            }
+            List<String> names = resolve(server.host()).anyMatch(account.host()::equals)
+                    ? List.of(account.host(), server.host())
+                    : List.of(account.host());
+            Optional<Boolean> exists =
+                    queryMaster(connections, admin -> () -> admin.hasReplicationAccount(account.user(), names));
+            if (!exists.orElse(true)) {
+                add(server, Need.SWITCHOVER, State.MISSING, subject + " has no account that may replicate");
+            } else if (error != null) {
+                add(server, Need.SWITCHOVER, State.MISSING, error);
+            } else if (exists.isEmpty()) {
+                add(
+                        server,
+                        Need.SWITCHOVER,
+                        State.UNKNOWN,
+                        subject + " was not checked: the master's accounts cannot be listed");
+            } else if (test != null) {
+                add(server, Need.SWITCHOVER, State.UNKNOWN, subject + " was not tested: " + test.message());
+            } else {
+                add(server, Need.SWITCHOVER, State.OK, subject + " has an account");
+            }
+            if (!exists.orElse(false)) {
+                script(master).create(account);
+                script(master).grantReplication(account);
+            }
+        }
+
+        /** Empty if the query fails, or the master has not responded before. */
+        private <T> Optional<T> queryMaster(
+                PreflightServers connections, Function<MySqlAdmin, MySqlAdmin.Request<T>> request) {
+            return connections.statuses().containsKey(master)
+                    ? outcomeOf(request.apply(connections.get(master))).result()
+                    : Optional.empty();
+        }
+
+        /**
+         * The IP addresses from which each server may connect to the others: usually its own. If the master sees a replica come from
+         * elsewhere, because of NAT or a second interface, it cannot tell from which of the unexplained addresses.
+         */
+        private Map<HostPort, List<String>> clientAddresses(PreflightServers connections) {
+            Map<HostPort, List<String>> addresses = new LinkedHashMap<>();
+            for (HostPort server : servers) {
+                // Linux connects from 127.0.0.1, whichever loopback address the server listens on
+                addresses.put(
+                        server,
+                        resolve(server.host())
+                                .map(ip -> ip.startsWith("127.") ? "127.0.0.1" : ip)
+                                .toList());
+            }
+            List<String> seen = queryMaster(connections, admin -> admin::replicaHosts).orElse(List.of()).stream()
+                    .distinct()
+                    .flatMap(Doctor::resolve)
+                    .toList();
+            List<String> unexplained = seen.stream()
+                    .filter(ip -> !addresses.containsValue(List.of(ip)))
+                    .toList();
+            String id = connections.get(master).last().id();
+            addresses.replaceAll((server, own) -> {
+                boolean isConnected = connections.get(server).last().sources().stream()
+                        .anyMatch(source -> source.isReceiving() && source.id().equals(id));
+                return isConnected && !unexplained.isEmpty() && Collections.disjoint(own, seen) ? unexplained : own;
+            });
+            return addresses;
+        }
+
+        /** Returns the error with which the master fails to replicate from a replica; empty if it can. */
+        private Outcome<String> testReplication(PreflightServers connections) {
+            List<HostPort> usable = connections.statuses().entrySet().stream()
+                    .filter(each -> each.getValue().replicationBlockers().isEmpty())
+                    .map(Map.Entry::getKey)
+                    .toList();
+            ServerStatus source = connections.get(master).last();
+            return usable.stream()
+                    .filter(server -> !connections.get(server).last().id().equals(source.id()))
+                    .filter(server -> usable.contains(master) && source.isWritable() && !cluster.isDemoting())
+                    .findFirst()
+                    .map(replica -> outcomeOf(() -> connections.get(master).testReplicationFrom(replica)))
+                    .orElse(Outcome.failed(
+                            Outcome.State.NOT_SENT, "that needs a writable master and a replica, with GTIDs"));
+        }
+
+        // ---- settings
+
+        private void checkSettings(PreflightServers connections) {
+            boolean isLossless = cluster.policy().maxDataLossMillis() == 0;
+            ServerStatus source = connections.get(master).last();
+            boolean runsEvents =
+                    queryMaster(connections, admin -> admin::runsEvents).orElse(false);
+            for (HostPort server : servers) {
+                ServerStatus status = connections.statuses().get(server);
+                ServerStatus known = Objects.requireNonNullElse(status, ServerStatus.UNKNOWN);
+                boolean isPromotable = !cluster.policy().noPromote().contains(server) || known.isSemiSyncReplica();
+                List<LoginCheck> logins = nodes.values().stream()
+                        .flatMap(node -> login(node, User.ADMIN, server).result().stream())
+                        .toList();
+                if (logins.isEmpty() && status == null) {
+                    script(server)
+                            .addGap(server + " cannot be probed: "
+                                    + connections.outcome(server).message());
+                } else if (isPromotable
+                        && (isLossless || source.isSemiSyncMaster())
+                        && !known.supportsSemiSync()
+                        && logins.stream().noneMatch(LoginCheck::isMariaDb)) {
+                    script(server).installSemiSync(known);
+                }
+                if (status == null) {
+                    add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
+                    continue;
+                }
+                optionFiles.put(server, OptionFile.of(status, source, isLossless, isPromotable, runsEvents));
+                checkSettings(server, status, isPromotable);
+                if (isLossless
+                        && isPromotable
+                        && outcomeOf(connections.get(server)::defersBinlogSync)
+                                .result()
+                                .orElse(false)) {
+                    add(
+                            server,
+                            Need.AUTO_FAILOVER,
+                            State.WARNING,
+                            "should have sync_binlog = 1, to survive a power failure");
+                    script(server).set("sync_binlog", "1");
+                }
+            }
+        }
+
+        private void checkSettings(HostPort server, ServerStatus status, boolean isPromotable) {
+            List<String> problems = new ArrayList<>(status.replicationBlockers());
+            problems.addAll(isPromotable ? status.promotionBlockers() : List.of());
+            problems.forEach(problem -> add(server, Need.SWITCHOVER, State.MISSING, problem));
+            if (problems.isEmpty()) {
+                add(
+                        server,
+                        Need.SWITCHOVER,
+                        State.OK,
+                        "version " + status.version() + ", GTIDs" + (isPromotable ? ", binary log" : ""));
+            }
+            if (status.isWritable() && !status.sources().isEmpty() && !server.equals(master)) {
+                add(server, Need.SWITCHOVER, State.WARNING, "is a replica, but accepts writes");
+                script(server).set(status.readOnlyVariable(), "1");
+            }
+        }
+
+        // ---- the controller's checks
+
+        private void checkOperations(PreflightServers connections) {
+            if (!connections.statuses().containsKey(master)) {
+                for (Need need : List.of(Need.SWITCHOVER, Need.AUTO_FAILOVER)) {
+                    add(null, need, State.UNKNOWN, "not checked without an admin login on the master");
+                }
+                return;
+            }
+            ReparentPlanner.Plan plan = planner.plan(cluster, Preflight.Request.switchover(null, Set.of(), ""));
+            conclude(Need.SWITCHOVER, plan.problems(), "no blocker; would promote " + plan.candidate());
+            List<String> problems = new ArrayList<>();
+            planner.checkAutoFailover(cluster, connections, problems)
+                    .forEach((server, variables) ->
+                            add(server, Need.AUTO_FAILOVER, State.AUTOMATIC, "set by --auto-failover: " + variables));
+            String enable = "heliograph cluster configure " + cluster.alias() + " --auto-failover";
+            conclude(Need.AUTO_FAILOVER, problems, cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
+            Readiness readiness = cluster.policy().isEnabled()
+                    ? topology.assess(cluster.alias()).orElse(null)
+                    : null;
+            if (readiness instanceof Readiness.Blocked blocked) {
+                blocked.blockers()
+                        .forEach(each -> add(null, Need.AUTO_FAILOVER, State.WARNING, "blocked now: " + each.text()));
+            } else if (readiness instanceof Readiness.Ready ready) {
+                ready.warnings().forEach(each -> add(null, Need.AUTO_FAILOVER, State.WARNING, each));
+            }
+        }
+
+        /** Lists each problem once, under the server that it begins with, and then the verdict. */
+        private void conclude(Need need, List<String> problems, String success) {
+            for (String problem : problems) {
+                HostPort server = servers.stream()
+                        .filter(each -> problem.startsWith(each + " "))
+                        .findFirst()
+                        .orElse(null);
+                String message = server == null ? problem : problem.substring(problem.indexOf(' ') + 1);
+                // the logins have lines of their own
+                boolean isListed = problem.startsWith(MissingPrivileges.PREFIX)
+                        || checks.stream()
+                                .anyMatch(check -> check.state() == State.MISSING
+                                        && (check.message().equals(problem)
+                                                || (check.message().equals(message)
+                                                        && Objects.equals(check.server(), server))));
+                if (!isListed) {
+                    add(server, need, State.MISSING, message);
+                }
+            }
+            if (problems.isEmpty()) {
+                add(null, need, State.OK, success);
+            } else if (checks.stream().noneMatch(check -> check.server() == null && check.need() == need)) {
+                add(null, need, State.MISSING, "blocked by what is missing above");
+            }
+        }
+    }
+
+    /** The host's IP address; empty if it cannot be resolved. */
+    private static Stream<String> resolve(String host) {
+        try {
+            return Stream.of(NetUtil.toAddressString(InetAddress.getByName(host)));
+        } catch (UnknownHostException e) {
+            return Stream.empty();
+        }
+    }
+}

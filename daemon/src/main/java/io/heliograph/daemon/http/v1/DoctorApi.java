@@ -1,0 +1,70 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.ha.model.Checklist;
+import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.RouteAccess;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.fsm.RegisteredCluster;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code POST /v1/clusters/{alias}/doctor}. Like a dry run, it needs the role {@code write}, because it uses the admin login. */
+public record DoctorApi(LocalNode node, Topology topology) {
+
+    public void addTo(Router router) {
+        router.addSlow("POST", "/v1/clusters/{alias}/doctor", RouteAccess.WRITE, this::check);
+    }
+
+    private CompletableFuture<ApiResponse> check(ApiRequest request) {
+        node.catchUp(); // account statements are for the current master only
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        Monitoring monitoring =
+                cluster.monitoring().orElseThrow(() -> HttpProblem.conflict(ClustersApi.notMonitored(cluster.alias())));
+        if (monitoring.kind() != Monitoring.Kind.MYSQL) {
+            throw HttpProblem.conflict("doctor supports only MySQL and MariaDB; heliograph cluster show "
+                    + cluster.alias() + " shows whether the nodes can log in");
+        }
+        Checklist checklist = topology.doctor().check(cluster);
+        ObjectNode json = Json.object()
+                .put("alias", cluster.alias())
+                .put("master", cluster.master().address().toString())
+                .put("ok", checklist.isOk());
+        json.set("checks", Json.list(checklist.checks(), DoctorApi::json));
+        json.set("servers", Json.list(checklist.remedies(), DoctorApi::json));
+        return CompletableFuture.completedFuture(ApiResponse.ok(json));
+    }
+
+    private static JsonNode json(Checklist.Check check) {
+        return Json.object()
+                .put("server", Objects.toString(check.server(), null))
+                .put("neededFor", word(check.need()))
+                .put("state", word(check.state()))
+                .put("message", check.message());
+    }
+
+    private static JsonNode json(Checklist.Remedy remedy) {
+        ObjectNode json = Json.object().put("server", remedy.server().toString());
+        ArrayNode sql = json.putArray("sql");
+        remedy.sql().forEach(each -> sql.addObject()
+                .put("statement", each.sql())
+                .put("passwordFile", each.passwordFile().isEmpty() ? null : each.passwordFile()));
+        json.set("sqlGaps", Json.array(remedy.sqlGaps()));
+        json.set("cnf", Json.array(remedy.optionFile().lines()));
+        json.set("restartFor", Json.array(remedy.optionFile().restartFor()));
+        return json;
+    }
+
+    private static String word(Enum<?> value) {
+        return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}

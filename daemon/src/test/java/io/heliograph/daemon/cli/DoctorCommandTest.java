@@ -1,0 +1,206 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.http.TestNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real servers. */
+class DoctorCommandTest {
+
+    @TempDir
+    Path settings;
+
+    private FakeDatabase master;
+    private FakeDatabase two;
+    private FakeDatabase three;
+    private TestNode node;
+
+    @BeforeEach
+    void start() throws IOException {
+        master = new FakeDatabase(1, true);
+        two = new FakeDatabase(2, true);
+        three = new FakeDatabase(3, true);
+        two.follow(master);
+        three.follow(master);
+        master.write();
+        all().forEach(each -> each.semiSync(each == master));
+        node = TestNode.monitoring();
+        Path directory = Files.createDirectory(settings.resolve("heliograph"));
+        Files.writeString(directory.resolve("monitor.password"), "it's\\\n");
+        Files.writeString(directory.resolve("replication.password"), "secret\n");
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        node.close();
+        for (FakeDatabase each : all()) {
+            each.close();
+        }
+    }
+
+    private List<FakeDatabase> all() {
+        return List.of(master, two, three);
+    }
+
+    private Run run(String line) {
+        return Run.with(
+                Map.of("XDG_CONFIG_HOME", settings.toString()),
+                (line + " -e http://127.0.0.1:" + node.port()).split(" "));
+    }
+
+    private Run add() {
+        return run("cluster add orders " + master.address() + " --server " + two.address() + " --server "
+                + three.address());
+    }
+
+    private static Arguments fault(String expected, Consumer<DoctorCommandTest> cause) {
+        return Arguments.of(expected, cause);
+    }
+
+    static Stream<Arguments> faults() {
+        return Stream.of(
+                fault("Nothing is missing", test -> {}),
+                fault("set by --auto-failover", test -> test.all()
+                        .forEach(each ->
+                                each.variables.replaceAll((name, value) -> name.endsWith("_enabled") ? "OFF" : value))),
+                fault("(log_slave_updates)", test -> test.two.variables.put("log_slave_updates", "OFF")),
+                fault("filters its binary log", test -> test.master.variables.put("binlog_do_db", "shop")),
+                fault("can write despite read_only", test -> test.master.privilegedClient = "cron@db (connection 7)"),
+                fault("helio lacks slave monitor", test -> test.three.privileges = "PROCESS"),
+                fault("replication has stopped", test -> test.three.sql = "No"),
+                fault("unknown", test -> test.three.down()));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("faults")
+    void when_the_servers_are_checked_then_the_verdict_is_that_of_a_dry_run_and_of_enabling_automatic_failover(
+            String expected, Consumer<DoctorCommandTest> cause) {
+        add();
+        cause.accept(this);
+        List<String> statements = new CopyOnWriteArrayList<>();
+        all().forEach(each -> each.fault = sql -> {
+            statements.add(sql);
+            return null;
+        });
+
+        Run doctor = run("doctor orders");
+
+        assertThat(doctor.out()).contains(expected);
+        assertThat(statements)
+                .filteredOn(sql -> !sql.matches("(?s)(select|show|set session|begin not atomic) .*"))
+                .allMatch(sql -> sql.contains("'heliograph'"), "is about the temporary channel");
+        assertThat(doctor.exitCode())
+                .as(doctor.out())
+                .isEqualTo(Math.max(
+                        run("switchover orders --dry-run").exitCode(),
+                        run("cluster configure orders --auto-failover").exitCode()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+            Host '10.0.1.5' is not allowed to connect to this MariaDB server | 10.0.1.5  | slave monitor
+            Host 'dc1.example' is not allowed to connect to this MySQL server | dc1.example | replication client
+            Access denied for user 'helio'@'10.0.1.6' (using password: YES)  | 10.0.1.6  | slave monitor
+            Access denied for user 'helio'@'%' (using password: YES)         | 127.0.0.1 | slave monitor
+            Access denied for user 'helio'@'x'; drop database shop; -- ' ()  | 127.0.0.1 | slave monitor
+            """)
+    void when_every_login_is_denied_then_cluster_add_names_doctor_and_the_sql_has_the_address_and_flavour_in_the_error(
+            String denial, String host, String privilege) {
+        all().forEach(each -> each.denial = denial);
+        assertThat(add().err()).contains("cannot log in", "heliograph doctor orders");
+
+        Run sql = run("doctor orders --sql");
+
+        assertThat(sql.exitCode()).as(sql.err()).isZero();
+        assertThat(sql.out())
+                .contains(
+                        "create user if not exists 'helio'@'" + host + "' identified by 'it''s\\\\';",
+                        "grant " + privilege,
+                        "grant replication slave on *.* to 'repl'@'127.0.0.1';")
+                .doesNotContain("drop");
+        assertThat(run("doctor orders --sql --server " + two.address()).out()).doesNotContain("user", "grant");
+        assertThat(run("doctor orders -o json").out()).contains("\"unknown\"").doesNotContain("secret");
+        assertThat(run("doctor orders --cnf")).returns(1, Run::exitCode).returns("", Run::out);
+    }
+
+    @Test
+    void when_the_replicas_connect_from_another_address_then_it_gets_the_replication_account() {
+        add();
+        master.replicaHost = "10.9.0.2";
+
+        assertThat(run("doctor orders").exitCode()).isOne();
+        assertThat(run("doctor orders --sql").out())
+                .contains("grant replication slave on *.* to 'repl'@'10.9.0.2';")
+                .doesNotContain("127.0.0.1", "helio");
+    }
+
+    @Test
+    void when_a_password_file_is_missing_then_no_statement_is_printed() {
+        master.denial = "Access denied for user 'helio'@'10.0.1.6'";
+        add();
+
+        Run sql = run("doctor orders --sql --passwords " + settings);
+
+        assertThat(sql).returns(2, Run::exitCode).returns("", Run::out);
+        assertThat(sql.err()).contains(settings.resolve("monitor.password") + " does not exist");
+    }
+
+    @Test
+    void when_the_master_is_down_then_the_sql_is_reported_as_incomplete() {
+        add();
+        master.down();
+
+        Run sql = run("doctor orders --sql");
+
+        assertThat(sql.exitCode()).isOne();
+        assertThat(sql.err()).contains("may be incomplete");
+    }
+
+    @Test
+    void when_a_setting_is_not_dynamic_then_only_its_server_needs_a_restart_and_no_file_enables_semi_sync() {
+        add();
+        two.variables.put("log_slave_updates", "OFF");
+
+        Run cnf = run("doctor orders --cnf --server " + two.address());
+
+        assertThat(cnf.out().lines())
+                .contains("[mysqld]", "log_slave_updates = 1", "read_only = 1", "slave_net_timeout = 4")
+                .noneMatch(line -> line.contains("_enabled") || line.equals("log_bin"));
+        assertThat(cnf.err()).contains("restart " + two.address() + " for log_slave_updates");
+        assertThat(run("doctor orders --cnf").err()).contains("needs no restart");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "orders --sql --cnf, 2",
+        "orders --server db:1, 2",
+        "orders --sql -o json, 2",
+        "orders --cnf --server db:1, 1",
+        "other, 1"
+    })
+    void when_the_arguments_are_wrong_then_there_is_only_an_error(String arguments, int exitCode) {
+        add();
+        assertThat(run("doctor " + arguments)).returns(exitCode, Run::exitCode).returns("", Run::out);
+    }
+}

@@ -108,7 +108,8 @@ public final class FailoverSetup {
             }
         }
         planMaster(state, millis);
-        if (!steps.isEmpty() && !Reconcile.restartingForSetup(cluster).isEmpty()) {
+        if (!(steps.isEmpty() && warnings.isEmpty())
+                && !Reconcile.restartingForSetup(cluster).isEmpty()) {
             problems.add("another request is restarting a replica, or was interrupted: try again in a minute");
         }
     }
@@ -217,6 +218,8 @@ public final class FailoverSetup {
                     + " --server " + run.server());
         } else if (run.operation() instanceof Operation.SetSemiSync) {
             return Optional.empty(); // unblocks commits
+        } else if (!Reconcile.restartingForSetup(now).stream().allMatch(run.server()::equals)) {
+            return Optional.of("another request is restarting a replica");
         } else if (now.isInMaintenance(run.server(), millis)) {
             return Optional.of("it is in maintenance; run heliograph resume --server " + run.server());
         } else if (run.server().equals(master) ? !status.isWritable() : !status.isReplicating()) {

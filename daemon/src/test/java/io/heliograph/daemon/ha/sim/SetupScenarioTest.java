@@ -168,6 +168,17 @@ class SetupScenarioTest extends Scenario {
     }
 
     @Test
+    void when_another_request_has_begun_to_restart_a_replica_then_no_second_one_is_stopped() {
+        startWithDefaults(Setup.semiSync(MYSQL, 3));
+        SimSetup setup = new SimSetup(sim, 0);
+        sim.log.commit(null, setup.rules.markRestarting(sim.log.state(), last.address(), true));
+
+        assertThat(setup.run()).isFalse();
+
+        assertThat(setup.statements).isEmpty();
+    }
+
+    @Test
     void when_the_operator_stops_a_replica_afterwards_then_it_stays_stopped() {
         startWithDefaults(Setup.asynchronous(MARIADB, 3));
         assertThat(new SimSetup(sim, 5_000).run()).isTrue();

@@ -77,7 +77,8 @@ final class ApplyCommand extends ClientCommand {
 
     @Override
     public Integer call() throws ConfigurationException {
-        ApiClient api = api();
+        // enabling automatic failover restarts replicas
+        ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT));
         ClustersFile wanted = ClustersFile.read(file, !prune);
         JsonNode state = api.get(DECLARATIONS);
         state.path("clusters")
@@ -213,6 +214,8 @@ final class ApplyCommand extends ClientCommand {
                 StreamingJson.text(declaration.deepCopy().put("dryRun", dryRun).put("force", force));
         JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
         report.put("master", response.path("master").textValue());
+        response.path("serverChanges")
+                .forEach(change -> report.withArrayProperty("serverChanges").add(change));
         response.path("warnings")
                 .forEach(warning -> report.withArrayProperty("warnings").add(warning));
     }
@@ -286,6 +289,7 @@ final class ApplyCommand extends ClientCommand {
                         + (result.equals("removed") ? "; its keys stay in the stores" : remark));
             }
             report.path("difference").forEach(line -> printLine("  " + line.asText()));
+            report.path("serverChanges").forEach(line -> printLine("  " + line.asText()));
             report.path("warnings")
                     .forEach(warning -> console().printNote("warning: " + alias + ": " + warning.asText()));
         }

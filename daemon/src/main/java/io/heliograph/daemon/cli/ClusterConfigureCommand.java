@@ -22,6 +22,9 @@ import picocli.CommandLine.Parameters;
         })
 final class ClusterConfigureCommand extends WriteCommand {
 
+    /** Enabling automatic failover restarts the replicas' receivers one by one. */
+    static final Duration TIMEOUT = Duration.ofMinutes(1);
+
     @Parameters(paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
@@ -102,10 +105,9 @@ final class ClusterConfigureCommand extends WriteCommand {
             description = "Enable automatic failover despite the problems that are marked with --force.")
     boolean force;
 
-    /** Enabling automatic failover restarts the replicas' receivers one by one. */
     @Override
     Duration requestTimeout() {
-        return Duration.ofMinutes(1);
+        return TIMEOUT;
     }
 
     @Override

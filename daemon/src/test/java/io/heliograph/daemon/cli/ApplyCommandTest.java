@@ -397,8 +397,15 @@ class ApplyCommandTest {
             two.variables.put("log_bin", "ON");
             assertThat(apply(file, "--dry-run").out()).contains("+ auto-failover true");
             assertThat(orders().policy().isEnabled()).isFalse();
-            assertThat(apply(file).err()).isEmpty();
+            two.heartbeat = "30.000";
+            Run enabled = apply(file);
+            assertThat(enabled.err()).isEmpty();
+            assertThat(enabled.out()).contains(two.address() + ": set master_heartbeat_period = 2");
             assertThat(orders().policy().isAutomatic()).isTrue();
+
+            two.heartbeat = "30.000";
+            apply(file);
+            assertThat(two.heartbeat).isEqualTo("30.000");
         }
     }
 

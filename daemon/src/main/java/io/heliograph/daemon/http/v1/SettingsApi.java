@@ -92,7 +92,8 @@ public record SettingsApi(
                                 added.entries(),
                                 List.of(),
                                 added.heads(),
-                                added.warnings())
+                                added.warnings(),
+                                second.serverChanges())
                         .with(second.warnings())
                 : configured;
     }

@@ -249,9 +249,6 @@ final class MySqlConnection extends SqlConnection {
         } else if (first == EOF) {
             String method = readZeroTerminated(message);
             if (!method.equals(NATIVE) && !method.equals(SHA2)) {
-                // without a response, the server counts a handshake error, and blocks this host after
-                // max_connect_errors
-                send(connected, sequence + 1, connected.alloc().buffer().writeByte(0));
                 throw denial(
                         connected,
                         "",

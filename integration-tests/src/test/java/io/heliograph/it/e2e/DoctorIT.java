@@ -40,7 +40,9 @@ class DoctorIT {
 
     private HeliographGroup group;
 
+    /** Runs only on request, to save time: the quickstart runs the same accounts on MariaDB. */
     @Test
+    @Tag("manual")
     void when_its_sql_has_run_on_mariadb_then_nothing_is_missing() throws Exception {
         try (MariaDbReplicas servers = MariaDbReplicas.start(3, "--sql-mode=NO_BACKSLASH_ESCAPES")) {
             setUp(

@@ -119,9 +119,10 @@ Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
 Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser
 Section: database
 Priority: optional
-Description: master discovery for replicated databases
+Description: master discovery and failover for replicated databases
  Publishes the master of each database cluster to Consul, ZooKeeper or a SQL
- table in every data centre.
+ table in every data centre. For MySQL and MariaDB, it also runs switchovers
+ and manual or automatic failovers.
 CONTROL
 }
 

@@ -139,6 +139,9 @@ apt-get -y -q purge heliograph >>"$work/apt.log" 2>&1
 say "running the service with systemd"
 "$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$package"
 
+say "following the tutorial"
+"$(dirname "${BASH_SOURCE[0]}")/test-tutorial.sh" "$package" | tail -n 1
+
 if ! docker info >/dev/null 2>&1; then
   say "image: skipped: needs docker"
   exit 0

@@ -8,9 +8,12 @@ jobs:
     runs-on: ubuntu-24.04
     # the servers and packages that the tests install are Debian's
     container: { image: "debian:12", options: --privileged }
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends binutils ca-certificates git maven openjdk-17-jdk-headless
+      - run: apt-get update && apt-get install -y --no-install-recommends binutils bzip2 ca-certificates git maven openjdk-17-jdk-headless systemd
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
+      # installs MySQL 8 and the Kubernetes API server from conda-forge
+      - uses: mamba-org/setup-micromamba@v2
+        with: { init-shell: none }
       - run: git config --global --add safe.directory "$PWD" && .ci/run

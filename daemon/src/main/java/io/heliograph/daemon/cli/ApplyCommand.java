@@ -78,7 +78,7 @@ final class ApplyCommand extends ClientCommand {
     @Override
     public Integer call() throws ConfigurationException {
         // enabling automatic failover restarts replicas
-        ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT));
+        ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT)).reusingConnections();
         ClustersFile wanted = ClustersFile.read(file, !prune);
         JsonNode state = api.get(DECLARATIONS);
         state.path("clusters")

@@ -64,6 +64,15 @@ public final class ApiClient {
         this.http = new HttpTransport(credentials);
     }
 
+    /**
+     * Keeps connections open from now on, which saves a TLS handshake for each request. Only for writes that are safe to repeat: the outcome
+     * of one is unknown if the node has just closed its connection. After the first response, several threads may send requests.
+     */
+    public ApiClient reusingConnections() {
+        http.reuseConnections();
+        return this;
+    }
+
     public static ObjectNode object() {
         return JsonNodeFactory.instance.objectNode();
     }

@@ -14,10 +14,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import okhttp3.Call;
+import okhttp3.ConnectionPool;
 import okhttp3.ConnectionSpec;
 import okhttp3.EventListener;
 import okhttp3.HttpUrl;
@@ -32,7 +35,7 @@ import okio.BufferedSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each HTTP request at most once, on a new connection and without a proxy. Thread-safe.
+ * Sends each HTTP request at most once, without a proxy, and by default on a new connection. Thread-safe.
  *
  * <p>It uses OkHttp because the JDK's clients resend a GET when its connection breaks, and the orchestrator-compatible
  * API writes with GET.
@@ -75,14 +78,24 @@ final class HttpTransport {
     }
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_IDLE_CONNECTIONS = 32;
     private static final long MAX_BODY_BYTES = 64 * 1024 * 1024;
     private static final MediaType JSON = MediaType.get("application/json");
 
     private final ClientCredentials credentials;
     private @Nullable TlsContext tls;
 
+    /** By scheme and IP address: OkHttp reuses a connection only for the same socket factories and resolver. */
+    private final Map<String, OkHttpClient> clients = new ConcurrentHashMap<>();
+
+    private volatile boolean reusesConnections;
+
     HttpTransport(ClientCredentials credentials) {
         this.credentials = credentials;
+    }
+
+    void reuseConnections() {
+        reusesConnections = true;
     }
 
     /**
@@ -95,13 +108,15 @@ final class HttpTransport {
      */
     RawResponse send(HttpUrl url, String method, String body, Duration timeout) throws IOException {
         Request request = request(url, method, body);
-        OkHttpClient.Builder client = client(url.isHttps());
         long deadline = System.nanoTime() + timeout.toNanos();
         String failure = "timeout";
         // without its retries, OkHttp tries only the first address of a host
         for (InetAddress address : addresses(url.host())) {
             Progress progress = new Progress();
-            Call call = client.dns(host -> List.of(address))
+            Call call = clients.computeIfAbsent(url.scheme() + " " + address, key -> client(url.isHttps())
+                            .dns(host -> List.of(address))
+                            .build())
+                    .newBuilder()
                     .eventListener(progress)
                     .build()
                     .newCall(request);
@@ -134,7 +149,7 @@ final class HttpTransport {
                 .header("User-Agent", "heliograph")
                 .header("Accept", "application/json")
                 // if a pooled connection turned out to be closed, the outcome of its request would be unknown
-                .header("Connection", "close");
+                .header("Connection", reusesConnections ? "keep-alive" : "close");
         if (!url.encodedPath().equals("/health/live")) {
             credentials.authorization().ifPresent(value -> request.header("Authorization", value));
         }
@@ -144,6 +159,7 @@ final class HttpTransport {
     private OkHttpClient.Builder client(boolean isHttps) {
         OkHttpClient.Builder client = new OkHttpClient.Builder()
                 .retryOnConnectionFailure(false)
+                .connectionPool(new ConnectionPool(MAX_IDLE_CONNECTIONS, 2, TimeUnit.SECONDS))
                 .followRedirects(false)
                 .addNetworkInterceptor(HttpTransport::withoutRetryAfter)
                 .proxy(Proxy.NO_PROXY)

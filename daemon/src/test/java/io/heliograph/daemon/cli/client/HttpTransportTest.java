@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.cli.client.HttpTransport.NotSentException;
 import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.client.HttpTransport.ResponseTimeoutException;
@@ -22,8 +23,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import okhttp3.HttpUrl;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -202,5 +206,32 @@ class HttpTransportTest {
 
         // a proxy would get the whole URL
         assertThat(requests).containsExactly("POST /a HTTP/1.1");
+    }
+
+    @Test
+    void when_connections_are_reused_then_successive_requests_share_one() throws IOException {
+        Set<Integer> clientPorts = ConcurrentHashMap.newKeySet();
+        HttpServer keeping = HttpServer.create(new InetSocketAddress(server.getInetAddress(), 0), 0);
+        keeping.createContext("/", exchange -> {
+            clientPorts.add(exchange.getRemoteAddress().getPort());
+            exchange.getRequestBody().close();
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        keeping.start();
+        try {
+            transport.reuseConnections();
+            for (int i = 0; i < 10; i++) {
+                transport.send(
+                        HttpUrl.get("http://127.0.0.1:" + keeping.getAddress().getPort()),
+                        "PUT",
+                        "{}",
+                        Patience.seconds(10));
+            }
+            // a pause of the test's JVM can let an idle connection expire
+            assertThat(clientPorts).hasSizeLessThan(10);
+        } finally {
+            keeping.stop(0);
+        }
     }
 }

@@ -10,6 +10,7 @@ import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.config.ConfigurationException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -19,7 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -44,6 +45,8 @@ final class ApplyCommand extends ClientCommand {
 
     /** Concurrent requests overlap their probes, and share fsyncs of the Raft log. */
     private static final int PARALLEL_REQUESTS = 16;
+
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
     /** The values of {@code result} in the output, in the order of the summary. */
     private static final List<String> RESULTS = List.of("added", "changed", "removed", "unchanged", "failed");
@@ -72,8 +75,8 @@ final class ApplyCommand extends ClientCommand {
     /** The items of {@link #DECLARATIONS}, by alias. */
     private final Map<String, JsonNode> known = new TreeMap<>();
 
-    /** Consecutive requests that found no quorum or got no response. */
-    private final AtomicInteger unanswered = new AtomicInteger();
+    /** {@link System#nanoTime} when the node last accepted or refused a request. */
+    private volatile long lastAvailable;
 
     @Override
     public Integer call() throws ConfigurationException {
@@ -81,6 +84,7 @@ final class ApplyCommand extends ClientCommand {
         ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT)).reusingConnections();
         ClustersFile wanted = ClustersFile.read(file, !prune);
         JsonNode state = api.get(DECLARATIONS);
+        lastAvailable = System.nanoTime();
         state.path("clusters")
                 .forEach(cluster -> known.put(cluster.path("alias").asText(), cluster));
         List<String> pruned = new ArrayList<>();
@@ -237,20 +241,30 @@ final class ApplyCommand extends ClientCommand {
         report.put("result", "removed");
     }
 
-    /** Stops sending once the node is evidently unavailable, instead of waiting for a timeout for each remaining cluster. */
+    /**
+     * Repeats a request that certainly changed nothing, so that a run outlasts an election. Sends no more requests once the node has been
+     * unavailable for {@code --timeout}, instead of waiting that long for each remaining cluster.
+     */
     private JsonNode send(ApiClient api, String method, String path, String body) {
-        if (unanswered.get() > 2 * PARALLEL_REQUESTS) {
-            throw CliException.refused("not attempted, because the node stopped responding or has no quorum");
+        CliException failure =
+                CliException.refused("not attempted, because the node stopped responding or has no quorum");
+        while (System.nanoTime() - lastAvailable < timeoutOr(DEFAULT_TIMEOUT).toNanos()) {
+            try {
+                JsonNode response = api.call(method, path, body);
+                lastAvailable = System.nanoTime();
+                return response;
+            } catch (CliException e) {
+                if (e.exitCode() == ExitCodes.UNKNOWN) {
+                    throw e;
+                } else if (e.exitCode() != ExitCodes.NOT_REACHABLE) {
+                    lastAvailable = System.nanoTime();
+                    throw e;
+                }
+                failure = e;
+                LockSupport.parkNanos(RETRY_PAUSE.toNanos());
+            }
         }
-        try {
-            JsonNode response = api.call(method, path, body);
-            unanswered.set(0);
-            return response;
-        } catch (CliException e) {
-            boolean isUnanswered = e.exitCode() == ExitCodes.NOT_REACHABLE || e.exitCode() == ExitCodes.UNKNOWN;
-            unanswered.updateAndGet(count -> isUnanswered ? count + 1 : 0);
-            throw e;
-        }
+        throw failure;
     }
 
     /** The lines of the cluster's block that disappear and appear, as in a unified diff. */

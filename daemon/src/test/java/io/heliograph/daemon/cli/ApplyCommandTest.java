@@ -18,6 +18,7 @@ import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.FreePorts;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,6 +27,8 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -455,6 +458,19 @@ class ApplyCommandTest {
     }
 
     @Test
+    void when_an_election_interrupts_the_run_then_it_continues_afterwards() {
+        node.state.machine().onChange(() -> {
+            if (clusters().waiting().size() == 10) {
+                node.log.loseLeader();
+                CompletableFuture.runAsync(
+                        node.log::becomeLeader, CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS));
+            }
+        });
+        Run run = apply(IntStream.range(0, 100).mapToObj(i -> "c" + i + ": {}").collect(Collectors.joining(", ")));
+        assertThat(run.out()).as(run.err()).contains("100 added");
+    }
+
+    @Test
     void when_the_quorum_is_lost_midway_then_the_rest_is_not_attempted_and_a_repetition_completes() {
         String file = IntStream.range(0, 100).mapToObj(i -> "c" + i + ": {}").collect(Collectors.joining(", "));
         node.log.loseLeader();
@@ -466,7 +482,7 @@ class ApplyCommandTest {
                 node.log.loseLeader();
             }
         });
-        expectFailed(apply(file), "c99: not attempted");
+        expectFailed(apply(file, "--timeout", Patience.seconds(2).toMillis() + "ms"), "c99: not attempted");
 
         node.log.becomeLeader();
         assertThat(apply(file).exitCode()).isZero();

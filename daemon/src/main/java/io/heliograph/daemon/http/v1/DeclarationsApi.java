@@ -112,9 +112,10 @@ public record DeclarationsApi(
             master = known.master().address();
             write = () -> settings.apply(known, patch);
         } else if (declared != null) {
-            HostPort found = findMaster(alias, declared);
+            Map<HostPort, ProbeResult> probes = probeAll(alias, declared);
+            HostPort found = findMaster(alias, declared, probes);
             master = found;
-            write = () -> add(alias, found, declared, isForced);
+            write = () -> add(alias, found, declared, probes, isForced);
         } else if (node.state().clusters().waiting().size() < MAX_WAITING) {
             master = null;
             write = () -> service.append(new Command.DeclareCluster(alias));
@@ -136,13 +137,19 @@ public record DeclarationsApi(
     }
 
     /** Registration changes nothing if another caller has published a master since the probes; the settings then apply to that cluster. */
-    private WriteOutcome add(String alias, HostPort master, ClusterSettings declared, boolean isForced) {
+    private WriteOutcome add(
+            String alias,
+            HostPort master,
+            ClusterSettings declared,
+            Map<HostPort, ProbeResult> probes,
+            boolean isForced) {
         WriteOutcome outcome = service.add(alias, master, false);
         if (!(outcome instanceof WriteOutcome.Committed added)) {
             return outcome;
         }
         RegisteredCluster cluster = node.cluster(alias);
-        return SettingsApi.combined(added, settings.apply(cluster, patch(cluster, declared, isForced)));
+        return SettingsApi.combined(
+                added, settings.apply(cluster, patch(cluster, declared, isForced), next -> probes.values()));
     }
 
     /** @throws HttpProblem 409 for a change that an unattended run must not make */
@@ -177,12 +184,8 @@ public record DeclarationsApi(
         return kind.name().toLowerCase(Locale.ROOT);
     }
 
-    /**
-     * Probes the servers of a new cluster, and returns the only writable one.
-     *
-     * @throws HttpProblem 409 unless all servers respond, and all others replicate from it, directly or through each other
-     */
-    private HostPort findMaster(String alias, ClusterSettings declared) {
+    /** @throws HttpProblem 409 unless all servers of the new cluster respond */
+    private Map<HostPort, ProbeResult> probeAll(String alias, ClusterSettings declared) {
         List<HostPort> servers = declared.servers();
         if (!topology.kinds().contains(declared.kind())) {
             throw noMaster(List.of("node " + node.id() + " has no login; set topology." + name(declared.kind())
@@ -206,7 +209,16 @@ public record DeclarationsApi(
         if (!failures.isEmpty()) {
             throw noMaster(failures);
         }
-        List<HostPort> writable = servers.stream()
+        return probes;
+    }
+
+    /**
+     * Returns the only writable server.
+     *
+     * @throws HttpProblem 409 unless all others replicate from it, directly or through each other
+     */
+    private HostPort findMaster(String alias, ClusterSettings declared, Map<HostPort, ProbeResult> probes) {
+        List<HostPort> writable = declared.servers().stream()
                 .filter(server -> Objects.requireNonNull(probes.get(server)).writable())
                 .toList();
         if (writable.size() != 1) {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -120,6 +121,12 @@ public record SettingsApi(
 
     /** Commits the new settings as one command. Checks the servers only if the change concerns them, so a repetition needs none to be up. */
     WriteOutcome apply(RegisteredCluster cluster, SettingsPatch patch) {
+        return apply(cluster, patch, next -> probe(cluster.alias(), next.kind(), next.servers()));
+    }
+
+    /** @param prober supplies the probes for the warnings about new servers */
+    WriteOutcome apply(
+            RegisteredCluster cluster, SettingsPatch patch, Function<ClusterSettings, Collection<ProbeResult>> prober) {
         ClusterSettings current = cluster.settings().orElse(null);
         ClusterSettings next = patch.applyTo(current, cluster.master().address());
         if (next == null) {
@@ -134,7 +141,7 @@ public record SettingsApi(
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
         return outcome instanceof WriteOutcome.Committed done && !hasSameServers
-                ? done.with(loginWarnings(cluster.alias(), next))
+                ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
                 : outcome;
     }
 
@@ -150,13 +157,12 @@ public record SettingsApi(
     }
 
     /** Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from any host. */
-    private List<String> loginWarnings(String alias, ClusterSettings settings) {
+    private List<String> loginWarnings(String alias, ClusterSettings settings, Collection<ProbeResult> probes) {
         if (!topology.kinds().contains(settings.kind())) {
             return List.of("node " + node.id() + " cannot monitor these servers: set topology."
                     + settings.kind().name().toLowerCase(Locale.ROOT)
                     + " in its configuration (docs/how-to/monitoring.md)");
         }
-        Collection<ProbeResult> probes = probe(alias, settings.kind(), settings.servers());
         if (probes.stream().noneMatch(ProbeResult::isReachable)) {
             return List.of("node " + node.id() + " cannot log in to any server of " + alias + "; run heliograph "
                     + (settings.kind() == Monitoring.Kind.MYSQL ? "doctor " : "cluster show ") + alias);

@@ -1,43 +1,223 @@
 #!/usr/bin/env bash
-# Runs three data centres on this machine: starts three nodes on loopback, registers a cluster, publishes a new master and
-# prints the keys in each data centre's store.
+# Runs three data centres on this machine: publishes masters while one is cut off and another crashes.
 #
-#   quickstart.sh [--build] [--check] [--with-consul]
+#   quickstart.sh [--with-mariadb] [--with-consul] [--build] [--check]
 #
-#   --build        build this clone, even if heliograph is installed
-#   --check        use free ports, verify the three stores, clean up, exit with 0 or 1
-#   --with-consul  start one Consul per data centre; set CONSUL to the binary, or put it on the PATH
+#   --with-mariadb  instead, run a switchover and a failover of three MariaDB servers while an application writes
+#   --with-consul   start one Consul per data centre; set CONSUL to the binary, or put it on the PATH
+#   --build         build this clone, even if heliograph is installed
+#   --check         do not stay up: exit with 0 if everything happened as printed, otherwise with 1
 #
-# Uses the installed heliograph, or builds it with a JDK (17 or newer) and Maven. Without --check, the nodes run until Ctrl-C.
+# Uses the installed heliograph, or builds it with a JDK (17 or newer) and Maven. Needs no root, listens on loopback only, and
+# removes its processes and files when it ends.
 set -euo pipefail
 
-here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
+here="$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 root="$(dirname "$here")"
 distribution="$root/daemon/target/heliograph"
-heliograph="$(command -v heliograph || true)"
+program="$(type -P heliograph || true)"
+java="${JAVA_HOME:+$JAVA_HOME/bin/}java"
+story=publishing
 check=no
-with_consul=no
-work=
 consul=
-declare -a pids=()
-declare -a http=() raft=() consul_port=()
+work=
+taken=" "
+declare -a http_port=() consul_port=()
 
 say() { printf '%s\n' "$*"; }
 step() { printf '\n==> %s\n' "$*"; }
+quoted() { printf '%q ' "$@"; }
 fail() {
-  printf 'quickstart: %s\n' "$*" >&2
+  [ -z "$work" ] || (cd "$work" && tail -n 15 -- */log) >&2 2>/dev/null || true
+  printf '\nquickstart: %s\n' "$*" >&2
   exit 1
 }
 
-usage() { sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+# Prints a command, runs it, and indents its output; only the first $lines lines, if that variable is set.
+run() {
+  say "\$ $*"
+  "$@" >"$work/output" 2>&1 || fail "the command failed: $(cat "$work/output")"
+  sed -n "1,${lines:-\$}s/^/    /p" "$work/output"
+}
+
+# Repeats a command until it succeeds; $1 says what for. Its output is in $work/output.
+await() {
+  local deadline=$((SECONDS + 90)) attempt=0
+  until "${@:2}" >"$work/output" 2>&1; do
+    [ "$SECONDS" -lt "$deadline" ] || fail "timed out waiting for $1. $(cat "$work/output")"
+    [ $((++attempt % 10)) -ne 0 ] || fail_if_crashed
+    sleep 0.2
+  done
+}
+
+# A process that "demo kill" has ended has no pid file.
+fail_if_crashed() {
+  local file
+  for file in "$work"/*/pid; do
+    file="${file%/pid}"
+    demo is-running "${file##*/}" || fail "${file##*/} has ended unexpectedly"
+  done
+}
+
+cleanup() {
+  local status=$? file job
+  trap '' INT TERM HUP PIPE
+  trap - EXIT
+  set +e
+  for job in $(jobs -p); do kill -9 "$job" && wait "$job"; done 2>/dev/null
+  if [ -n "$work" ]; then
+    for file in "$work"/*/pid; do
+      file="${file%/pid}"
+      demo kill "${file##*/}" >/dev/null 2>&1
+    done
+    rm -rf "$work"
+  fi
+  exit "$status"
+}
+
+is_stale() {
+  [ -x "$program" ] || return 0
+  [ -n "$(find "$root/pom.xml" "$root"/{kv-adapters,raft-fsm,daemon}/{pom.xml,src/main} \
+    -newer "$distribution/lib" -print -quit)" ]
+}
+
+build() {
+  if [ -n "$program" ]; then
+    say "Using $program"
+    return 0
+  fi
+  [ -f "$root/pom.xml" ] || fail "heliograph is not on the PATH"
+  program="$distribution/bin/heliograph"
+  is_stale || return 0
+  command -v mvn >/dev/null 2>&1 || fail "cannot build heliograph: mvn is not on the PATH"
+  step "Building heliograph (the first build takes longer, because Maven downloads the libraries)"
+  local log="$work/maven.log" seconds=0
+  (cd "$root" && exec mvn -B -P '!lint' -Dmaven.test.skip=true -pl daemon -am package) >"$log" 2>&1 &
+  local maven=$!
+  while kill -0 "$maven" 2>/dev/null; do
+    sleep 1
+    seconds=$((seconds + 1))
+    [ $((seconds % 5)) -ne 0 ] || say "    $seconds s: $(grep -E 'Building|--- [a-z]|Downloading' "$log" | tail -1 |
+      sed 's/^.*Building *//; s/ ---$//; s/^.*--- *//; s/^.*Downloading from [^:]*: .*\//fetching /')"
+  done
+  wait "$maven" || fail "the build failed: $(grep -m 10 ERROR "$log" || tail "$log")"
+  touch "$distribution/lib"
+  say "    built in $seconds s"
+}
+
+# Sets port to $1, or to a random port if that one is in use. Checks always get random ones, because several may run at once.
+choose_port() {
+  port=$1
+  [ "$check" = no ] || port=$((20000 + RANDOM % 12000))
+  while [[ "$taken" == *" $port "* ]] || (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do
+    port=$((20000 + RANDOM % 12000))
+  done
+  taken="$taken$port "
+}
+
+# Defines the commands heliograph and demo, for this script and for the user's second terminal.
+define_commands() {
+  mkdir "$work/settings"
+  ln -s ../cli "$work/settings/heliograph"
+  cat >"$work/env" <<ENV
+unset HELIOGRAPH_ENDPOINTS HELIOGRAPH_TOKEN HELIOGRAPH_TOKEN_FILE
+heliograph() { XDG_CONFIG_HOME=$(quoted "$work/settings" "$program") "\$@"; }
+demo() { DEMO_DIRECTORY=$(quoted "$work" bash "$here/demo/demo") "\$@"; }
+ENV
+  # shellcheck source=/dev/null
+  . "$work/env"
+}
+
+compile_application() {
+  local directory="$work/application" lib jvm=("$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
+  lib="$(dirname "$(readlink -f "$program")")/../lib"
+  mkdir "$directory"
+  "${jvm[@]}" -m jdk.compiler/com.sun.tools.javac.Main -d "$directory" "$here/demo/Application.java" ||
+    fail "cannot compile the application: install a JDK (17 or newer), or set JAVA_HOME"
+  local jars=("$lib"/{sqlite-jdbc,mariadb-java-client}-*.jar)
+  quoted exec "${jvm[@]}" --enable-native-access=ALL-UNNAMED -Djava.io.tmpdir="$directory" -Dmariadb.logging.disable=true \
+    -cp "$directory:${jars[0]}:${jars[1]}" Application >"$directory/java"
+  echo '"$@"' >>"$directory/java"
+}
+
+start_consul() {
+  local options=(-server -bootstrap-expect=1 -datacenter="dc$1" -node="dc$1" -bind=127.0.0.1 -data-dir=data
+    -http-port="${consul_port[$1]}" -serf-wan-port=-1 -dns-port=-1 -hcl='ports { grpc = -1 }')
+  choose_port $((8310 + $1)) && options+=(-serf-lan-port="$port")
+  choose_port $((8320 + $1)) && options+=(-server-port="$port")
+  mkdir "$work/consul$1"
+  quoted exec "$consul" agent "${options[@]}" >"$work/consul$1/run"
+  demo start "consul$1"
+}
+
+# Changes the file $1 with the script $2 of sed.
+edit() { sed "$2" "$1" >"$work/output" && cat "$work/output" >"$1"; }
+
+start_nodes() {
+  local i nodes=() configuration
+  for i in 1 2 3; do
+    choose_port $((3000 + i)) && http_port[i]=$port
+    choose_port $((10000 + i)) && nodes+=("dc$i=127.0.0.1:${http_port[i]},$port")
+  done
+  heliograph init --group quickstart --directory "$work" --data-dir data "${nodes[@]}" >/dev/null
+  # HTTP without TLS, so that the browser does not warn of an unknown CA. It stays on loopback, and still needs a token.
+  edit "$work/cli/cli.yaml" 's/https:/http:/g'
+  for i in 1 2 3; do
+    configuration="$work/dc$i/heliograph.yaml"
+    edit "$configuration" 's/https:/http:/; /^http:/,/^$/{/tls:/d;}'
+    if [ -n "$consul" ]; then
+      choose_port $((8500 + i)) && consul_port[i]=$port
+      edit "$configuration" "s|^# - { name: consul.*|- { name: consul, type: consul, url: \"http://127.0.0.1:$port\" }|"
+      start_consul "$i"
+    fi
+    [ "$i" -ne 1 ] || heliograph bootstrap --config "$configuration" >/dev/null
+    # A killed JVM leaves its temporary files behind.
+    quoted exec env HELIOGRAPH_JAVA_OPTS="${HELIOGRAPH_JAVA_OPTS:-} -Djava.io.tmpdir=." "$program" server \
+      --config heliograph.yaml >"$work/dc$i/run"
+    demo start "dc$i"
+  done
+}
+
+# Polls without the command line, whose JVMs would slow down the start of the nodes.
+is_node_ready() (
+  exec 3<>"/dev/tcp/127.0.0.1/${http_port[$1]}" && printf 'GET /health/ready HTTP/1.0\r\n\r\n' >&3 &&
+    read -r -t 5 _ status _ <&3 && [ "$status" = 200 ]
+)
+
+# Waits for a leader other than the node $1, which is down, and sets leader to its name.
+await_leader() {
+  local i endpoints=
+  for i in 1 2 3; do [ "dc$i" = "$1" ] || endpoints="$endpoints,http://127.0.0.1:${http_port[i]}"; done
+  await "a leader" has_leader "${endpoints#,}" "$1"
+}
+
+has_leader() { leader="$(heliograph leader --endpoint "$1")" && leader="${leader%% *}" && [ "$leader" != "$2" ]; }
+
+stay_up() {
+  local line
+  step "Everything runs until Ctrl-C"
+  say "The web page: http://127.0.0.1:${http_port[1]}/#token=$(cat "$work/cli/write.token")"
+  printf '\nWhat to try next, in another terminal:\n\n    source %q\n' "$work/env"
+  suggest
+  touch "$work/application/log"
+  exec 3<"$work/application/log"
+  cat <&3 >/dev/null
+  while sleep 0.5; do
+    while read -r line <&3; do say "application: $line"; done
+  done
+}
 
 for argument in "$@"; do
   case "$argument" in
-    --build) heliograph= ;;
+    --with-mariadb) story=failover ;;
+    --with-consul)
+      consul="$(type -P "${CONSUL:-consul}")" || fail "${CONSUL:-consul} not found: set CONSUL to the binary, or put it on the PATH"
+      [[ "$consul" == /* ]] || consul="$PWD/$consul"
+      ;;
+    --build) program= ;;
     --check) check=yes ;;
-    --with-consul) with_consul=yes ;;
     -h | --help)
-      usage
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *)
@@ -47,245 +227,39 @@ for argument in "$@"; do
   esac
 done
 
-stop_all() {
-  local pid
-  for pid in ${pids[@]+"${pids[@]}"}; do kill "$pid" 2>/dev/null || true; done
-  for pid in ${pids[@]+"${pids[@]}"}; do
-    for _ in $(seq 50); do
-      kill -0 "$pid" 2>/dev/null || break
-      sleep 0.1
-    done
-    kill -9 "$pid" 2>/dev/null || true
-    wait "$pid" 2>/dev/null || true
-  done
-  pids=()
-}
+# Settings for a real installation must not reach this one.
+for variable in "${!HELIOGRAPH_@}" "${!CONSUL_@}"; do
+  [ "$variable" = HELIOGRAPH_JAVA_OPTS ] || unset "$variable"
+done
 
-cleanup() {
-  local status=$?
-  trap - EXIT INT TERM
-  stop_all
-  if [ -n "$work" ]; then
-    if [ "$check" = yes ] && [ "$status" -ne 0 ]; then
-      say "quickstart: see the logs of the nodes in $work" >&2
-    else
-      rm -rf "$work"
-    fi
-  fi
-  exit "$status"
-}
+# A story defines prepare, tell, suggest and check_more.
+# shellcheck source=/dev/null
+. "$here/demo/$story.sh"
+
 trap cleanup EXIT
+trap 'exit 129' HUP
 trap 'exit 130' INT
+trap 'exit 141' PIPE
 trap 'exit 143' TERM
+# The name is known before the directory exists, so that no signal can come in between.
+directory="$(CDPATH='' cd "${TMPDIR:-/tmp}" && pwd -P)"
+work="$(mktemp -u "$directory/heliograph-quickstart.XXXXXX")"
+mkdir -m 0700 "$work"
 
-find_consul() {
-  [ "$with_consul" = yes ] || return 0
-  if [ -n "${CONSUL:-}" ]; then
-    [ -x "$CONSUL" ] || fail "CONSUL=$CONSUL is not an executable file"
-    consul="$CONSUL"
-  else
-    consul="$(command -v consul || true)"
-  fi
-  [ -n "$consul" ] || fail "no consul binary found: set CONSUL, or put consul on the PATH"
-}
-
-is_stale() {
-  [ -x "$heliograph" ] || return 0
-  [ -n "$(find "$root/pom.xml" "$root"/{kv-adapters,raft-fsm,daemon}/{pom.xml,src/main} \
-    -newer "$distribution/lib" -print -quit)" ]
-}
-
-build() {
-  if [ -n "$heliograph" ]; then
-    say "Using $heliograph"
-    return 0
-  fi
-  [ -f "$root/pom.xml" ] || fail "heliograph is not on the PATH"
-  heliograph="$distribution/bin/heliograph"
-  is_stale || return 0
-  command -v mvn >/dev/null 2>&1 || fail "cannot build heliograph: mvn is not on the PATH"
-  step "Building heliograph (the first build takes longer, because Maven downloads the libraries)"
-  local log
-  log="$(mktemp)"
-  (cd "$root" && exec mvn -B -P '!lint' -Dmaven.test.skip=true -pl daemon -am package) >"$log" 2>&1 &
-  local build=$! seconds=0
-  pids+=("$build")
-  while kill -0 "$build" 2>/dev/null; do
-    sleep 1
-    seconds=$((seconds + 1))
-    [ $((seconds % 5)) -ne 0 ] || say "    $seconds s: $(grep -E 'Building|--- [a-z]|Downloading' "$log" | tail -1 | sed 's/^.*Building *//; s/^.*--- *//; s/^.*Downloading from [^:]*: .*\//fetching /; s/ ---$//')"
-  done
-  if ! wait "$build"; then
-    grep -E 'ERROR' "$log" | head -10 >&2
-    fail "build failed: see $log"
-  fi
-  pids=()
-  rm -f "$log"
-  touch "$distribution/lib"
-  say "    built in $seconds s"
-}
-
-is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-
-# Prints $1 distinct free ports.
-free_ports() {
-  local found=0 port taken=" "
-  while [ "$found" -lt "$1" ]; do
-    port=$((20000 + RANDOM % 12000))
-    case "$taken" in *" $port "*) continue ;; esac
-    is_free "$port" || continue
-    taken="$taken$port "
-    printf '%s\n' "$port"
-    found=$((found + 1))
-  done
-}
-
-choose_ports() {
-  local -a ports
-  if [ "$check" = yes ]; then
-    mapfile -t ports < <(free_ports 9)
-  else
-    ports=(3001 10001 8501 3002 10002 8502 3003 10003 8503)
-  fi
-  local i
-  for i in 0 1 2; do
-    http[i]=${ports[i * 3]}
-    raft[i]=${ports[i * 3 + 1]}
-    consul_port[i]=${ports[i * 3 + 2]}
-    is_free "${http[i]}" || fail "port ${http[i]} is in use: free ports 3001 to 3003 and 10001 to 10003"
-    is_free "${raft[i]}" || fail "port ${raft[i]} is in use: free ports 3001 to 3003 and 10001 to 10003"
-  done
-}
-
-# Creates certificates, tokens and configurations, and makes the commands below use them.
-write_configurations() {
-  local i
-  "$heliograph" init --group quickstart --directory "$work" --data-dir data \
-    "dc1=127.0.0.1:${http[0]},${raft[0]}" "dc2=127.0.0.1:${http[1]},${raft[1]}" "dc3=127.0.0.1:${http[2]},${raft[2]}" \
-    >/dev/null || fail "no configurations: see the message above"
-  for i in 0 1 2; do
-    [ -z "$consul" ] ||
-      say "- { name: consul, type: consul, url: \"http://127.0.0.1:${consul_port[i]}\" }" >>"$work/dc$((i + 1))/heliograph.yaml"
-  done
-  mkdir "$work/settings"
-  ln -s ../cli "$work/settings/heliograph"
-  export XDG_CONFIG_HOME="$work/settings"
-}
-
-start_consul() {
-  local i=$1 dc="dc$(($1 + 1))" ports
-  mapfile -t ports < <(free_ports 3)
-  "$consul" agent -server -bootstrap-expect=1 -datacenter="$dc" -node="$dc" -bind=127.0.0.1 -client=127.0.0.1 \
-    -http-port="${consul_port[i]}" -serf-lan-port="${ports[0]}" -serf-wan-port=-1 -server-port="${ports[1]}" \
-    -dns-port=-1 -data-dir="$work/$dc/consul" >"$work/$dc/consul.log" 2>&1 &
-  pids+=($!)
-}
-
-start_node() {
-  local dc="dc$(($1 + 1))"
-  "$heliograph" server --config "$work/$dc/heliograph.yaml" >"$work/$dc/heliograph.log" 2>&1 &
-  pids+=($!)
-  node_pid[$1]=$!
-}
-declare -a node_pid=()
-
-node_url() { printf 'https://127.0.0.1:%s' "${http[$1]}"; }
-
-await_leader() {
-  local i attempt
-  for attempt in $(seq 60); do
-    for i in 0 1 2; do
-      if ! kill -0 "${node_pid[i]}" 2>/dev/null; then
-        tail -5 "$work/dc$((i + 1))/heliograph.log" >&2
-        fail "node dc$((i + 1)) ended: see its last log lines above"
-      fi
-    done
-    if leader="$("$heliograph" leader 2>/dev/null)"; then
-      say "    leader: $leader"
-      return 0
-    fi
-    say "    waiting for a leader ($attempt)"
-    sleep 1
-  done
-  fail "no leader elected within a minute"
-}
-
-# Prints the keys in one store of a node; reads the store itself, not the replicated state.
-stored() { "$heliograph" kv list mysql/master --store "${2:-internal}" --endpoint "$(node_url "$1")"; }
-
-expected() {
-  printf 'mysql/master/mycluster = 127.0.0.2:3306\n'
-  printf 'mysql/master/mycluster/hostname = 127.0.0.2\n'
-  printf 'mysql/master/mycluster/ipv4 = 127.0.0.2\n'
-  printf 'mysql/master/mycluster/ipv6 = \n'
-  printf 'mysql/master/mycluster/port = 3306\n'
-}
-
-verify() {
-  local i store attempt
-  for i in 0 1 2; do
-    for store in internal ${consul:+consul}; do
-      for attempt in $(seq 40); do
-        [ "$(stored "$i" "$store" 2>/dev/null)" != "$(expected)" ] || continue 2
-        sleep 0.5
-      done
-      stored "$i" "$store" >&2 || true
-      fail "store $store of dc$((i + 1)) does not hold the new master: see its keys above"
-    done
-  done
-}
-
-run() {
-  printf '\n$ heliograph %s\n' "$*"
-  "$heliograph" "$@"
-}
-
-find_consul
 build
-choose_ports
-work="$(mktemp -d "${TMPDIR:-/tmp}/heliograph-quickstart.XXXXXX")"
-unset HELIOGRAPH_ENDPOINTS HELIOGRAPH_TOKEN HELIOGRAPH_TOKEN_FILE
-
-step "Starting dc1, dc2 and dc3 on loopback${consul:+, each with its own Consul}"
-write_configurations
-for i in 0 1 2; do
-  [ -z "$consul" ] || start_consul "$i"
-done
-run bootstrap --config "$work/dc1/heliograph.yaml" >"$work/dc1/bootstrap.log" ||
-  fail "dc1 was not bootstrapped: see the message above"
-for i in 0 1 2; do
-  start_node "$i"
-done
-await_leader
-
-step "Registering a cluster, then publishing a new master"
-run cluster add mycluster 127.0.0.1:3306
-run publish mycluster 127.0.0.2:3306 --reason quickstart
-
-step "Keys in each data centre's own store"
-verify
-for i in 0 1 2; do
-  for store in internal ${consul:+consul}; do
-    say "dc$((i + 1)), $store:"
-    stored "$i" "$store" | sed 's/^/    /'
-  done
-done
-
-step "Status of the group"
-run status
-
+umask 077
+define_commands
+step "Starting a node in each of the data centres dc1, dc2 and dc3${consul:+, each with its own Consul}"
+prepare
+start_nodes
+compile_application
+for i in 1 2 3; do await "the node dc$i" is_node_ready "$i"; done
+await_leader none
+say "    $leader is the leader"
+tell
 if [ "$check" = yes ]; then
-  step "All three data centres hold the new master"
-  exit 0
+  check_more
+  step "Passed in $SECONDS s"
+else
+  stay_up
 fi
-
-step "The nodes run until Ctrl-C. In another terminal:"
-printf '  export PATH=%q:"$PATH"\n' "$(dirname "$heliograph")"
-printf '  export XDG_CONFIG_HOME=%q\n' "$XDG_CONFIG_HOME"
-say "  heliograph status"
-say "  heliograph publish mycluster 127.0.0.3:3306"
-say "  heliograph kv list mysql/master --store internal"
-say "  kill -9 ${node_pid[0]}    # dc1 crashes; the other two elect a leader, and publish still works"
-say "Web page of a node: $(node_url 1)"
-say "  The browser does not know its CA. The page asks for the token in $work/cli/admin.token."
-while :; do sleep 3600 & wait $! || true; done

@@ -97,7 +97,7 @@ build_package() {
   mkdir -p "$files/DEBIAN" "$files/lib/systemd/system" "$files/etc/default" "$examples"
   cp "$deploy/systemd/heliograph.service" "$files/lib/systemd/system"
   cp "$deploy/debian/default" "$files/etc/default/heliograph"
-  cp -r "$deploy/quickstart.sh" "$deploy/prometheus" "$deploy/grafana" "$examples"
+  cp -r "$deploy/quickstart.sh" "$deploy/demo" "$deploy/prometheus" "$deploy/grafana" "$examples"
   cat "$files/usr/share/doc/heliograph/NOTICE" "$files/usr/share/doc/heliograph/LICENSE" \
     >"$files/usr/share/doc/heliograph/copyright"
   install -m 0755 "$deploy/debian/postinst" "$deploy/debian/prerm" "$deploy/debian/postrm" "$files/DEBIAN"

@@ -7,7 +7,7 @@
 #   PREVIOUS   the .deb file of the previous version; without it, the new files with a lower version
 #
 # Needs root on Debian or Ubuntu, and a machine without Heliograph. Without a Docker engine, the image and the Compose file are
-# not tested. CONSUL_IMAGE and HAPROXY_IMAGE replace the official images.
+# not tested. CONSUL_IMAGE, HAPROXY_IMAGE and MARIADB_IMAGE replace the official images.
 set -euo pipefail
 
 release="$(cd "$1" && pwd)"
@@ -17,7 +17,6 @@ http=$((20000 + RANDOM % 5000))
 raft=$((http + 5000))
 server=
 container=
-is_composed=
 
 say() { printf '%s\n' "$*"; }
 fail() {
@@ -42,7 +41,6 @@ cleanup() {
   local status=$?
   trap - EXIT
   [ "$status" -eq 0 ] || tail -n 20 "$work"/*.log >&2 || true
-  [ -z "$is_composed" ] || compose down -v >/dev/null 2>&1 || true
   [ -z "$server" ] || kill -9 "$server" 2>/dev/null || true
   [ -z "$container" ] || docker rm -f "$container" >/dev/null || true
   apt-get -y -q purge heliograph >/dev/null 2>&1 || true
@@ -128,7 +126,8 @@ HELIOGRAPH_CLI="$work/release/cli" /usr/bin/heliograph-publish orders 127.0.0.3:
 [ -s /usr/lib/heliograph/cache/server.jsa ] || fail "there is no class archive"
 check_manual_pages
 grep -q edited /etc/default/heliograph || fail "the edited /etc/default/heliograph was replaced"
-"$(dirname "${BASH_SOURCE[0]}")/quickstart.sh" --check >"$work/quickstart.log" || fail "the quickstart failed"
+"$work/unpacked/usr/share/doc/heliograph/examples/quickstart.sh" --check >"$work/quickstart.log" ||
+  fail "the quickstart of the package failed"
 stop_server
 
 say "purging"
@@ -167,19 +166,4 @@ docker stop "$container" >/dev/null
 docker logs "$container" >"$work/image.log" 2>&1
 
 say "running the Compose file"
-cd "$(dirname "${BASH_SOURCE[0]}")/compose"
-export HELIOGRAPH_IMAGE="$image"
-compose() {
-  local program=docker-compose
-  ! docker compose version >/dev/null 2>&1 || program="docker compose"
-  $program -p "heliograph-test-$$" "$@"
-}
-# Prints the name of the server that HAProxy routes to.
-server() { timeout 2 bash -c 'exec 3<>/dev/tcp/127.0.0.1/3306 && head -n 1 <&3'; }
-routes_to() { [ "$(server)" = "$1" ]; }
-is_composed=yes
-compose up -d >"$work/compose.log" 2>&1
-await compose exec -T dc1 heliograph cluster add orders db1:3306
-await routes_to db1
-compose exec -T dc2 heliograph publish orders db2:3306 >/dev/null
-await routes_to db2
+HELIOGRAPH_IMAGE="$image" "$(dirname "${BASH_SOURCE[0]}")/test-compose.sh"

@@ -85,6 +85,11 @@ SQL
 exec mariadbd --no-defaults --skip-name-resolve --user=root --datadir=/data --init-file=/tmp/init.sql --socket=/tmp/s --pid-file=/tmp/pid
 SERVE
   copy "$work/mariadb" /bin/cat
+  # what the Compose file uses of the official image
+  copy "$work/mariadb" /usr/bin/{mariadb,my_print_defaults,resolveip,dirname} /bin/{sed,mkdir,chmod,uname}
+  cp --parents /usr/bin/mariadb-install-db "$work/mariadb"
+  echo 'mysql:x:998:998::/nonexistent:/bin/sh' >>"$work/mariadb/etc/passwd"
+  install -d -m 1777 "$work/mariadb"/{var/lib/mysql,run/mysqld}
   chmod +x "$work/mariadb/bin/serve"
   import mariadb -c 'ENTRYPOINT ["/bin/serve"]' -c 'ENV PATH=/bin:/usr/bin:/usr/sbin'
 }

@@ -8,6 +8,9 @@ raft:
     dc1: { raft: "dc1:10008", http: "http://dc1:3000" }
     dc2: { raft: "dc2:10008", http: "http://dc2:3000" }
     dc3: { raft: "dc3:10008", http: "http://dc3:3000" }
-http: { listen: "0.0.0.0:3000", auth: none, hosts: "heliograph" }
+http: { listen: "0.0.0.0:3000", auth: none }
 stores:
   - { name: consul, type: consul, url: "http://consul:8500" }
+topology:
+  mysql: { user: heliograph, password-file: database.password }
+  replication: { user: replication, password-file: database.password }

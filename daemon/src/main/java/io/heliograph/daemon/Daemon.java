@@ -185,7 +185,8 @@ public final class Daemon implements AutoCloseable {
                 () -> warnings(newer, check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
-        AtomicReference<DatabaseLogins> logins = new AtomicReference<>(openLogins(databases, named));
+        AtomicReference<DatabaseLogins> current = new AtomicReference<>(openLogins(databases, named));
+        Supplier<DatabaseLogins> logins = () -> Objects.requireNonNull(current.get());
         DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
         Topology topology = parts.add(new Topology(
                 log,
@@ -195,7 +196,7 @@ public final class Daemon implements AutoCloseable {
                         Objects.requireNonNullElse(
                                 configuration.node().dataCentre(),
                                 configuration.node().id()),
-                        probes(logins::get),
+                        probes(logins),
                         () -> logins.get().kinds(),
                         alias -> logins.get().replication(alias),
                         alias -> logins.get().usersOfCluster(alias),
@@ -211,7 +212,7 @@ public final class Daemon implements AutoCloseable {
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
             DatabaseLogins opened = new DatabaseLogins(next, named);
             return () -> {
-                if (!logins.getAndSet(opened).kinds().equals(opened.kinds())) {
+                if (!current.getAndSet(opened).kinds().equals(opened.kinds())) {
                     topology.onLoginsChanged();
                 }
             };

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If there are no {@link #problems}, the caller repeats {@link #next} until it returns nothing, and commits the {@link #policy} if
  * there are still none. For each {@link Action.Run}, it takes the server's lock, reads its status, passes a Raft barrier, and executes
- * while there is no {@link #obstacle}. One object serves one request, on one thread.
+ * while there is no {@link #blocker}. One object serves one request, on one thread.
  */
 public final class FailoverSetup {
 
@@ -91,19 +91,19 @@ public final class FailoverSetup {
                 // those that add an ACK come before those whose restart takes one away
                 .sorted(Comparator.comparing(server -> status(server).isSemiSyncReplica()))
                 .toList();
-        boolean hasStaleReceiver = !isAsynchronous() && chooseAckReplicas(replicas, clients);
+        boolean hasUncountedAcks = !isAsynchronous() && chooseAckReplicas(replicas, clients);
         int connected = clients;
         for (HostPort server : replicas) {
             ServerStatus status = status(server);
             boolean hasAcks = status.isSemiSyncReplica();
             // with automatic failover on, a replica must not send ACKs before the log lists it; the leader enables them
-            boolean sendsAcks = ackReplicas.contains(server) && !isLosslessNow();
-            boolean isRequired = status.hasLongNetTimeout() || (sendsAcks && (!hasAcks || hasStaleReceiver));
+            boolean sendsAcks = ackReplicas.contains(server) && !isAlreadyLossless();
+            boolean isRequired = status.hasLongNetTimeout() || (sendsAcks && (!hasAcks || hasUncountedAcks));
             boolean setsHeartbeat = status.hasSlowHeartbeat(status.hasLongNetTimeout() || !isEnabledOn(server));
             if (isRequired || (setsHeartbeat && !cluster.semiSync().servers().contains(server))) {
                 Action.Run run = new Action.Run(server, new Operation.ConfigureReplica(sendsAcks, setsHeartbeat));
-                boolean isIndispensable = hasAcks && source.isSemiSyncMaster() && connected <= source.requiredAcks();
-                plan(run, isRequired, obstacle(run, status, state, millis).or(() -> restartRisk(run, isIndispensable)));
+                boolean isAckNeeded = hasAcks && source.isSemiSyncMaster() && connected <= source.requiredAcks();
+                plan(run, isRequired, blocker(run, status, state, millis).or(() -> restartRisk(run, isAckNeeded)));
                 connected += sendsAcks && !hasAcks ? 1 : 0;
             }
         }
@@ -116,14 +116,18 @@ public final class FailoverSetup {
 
     // ---- the plan
 
-    /** Returns whether a replica has ACKs enabled that the master does not count, because its receiver has not restarted since. */
+    /**
+     * Fills {@link #ackReplicas}.
+     *
+     * @return whether a replica has ACKs enabled that the master does not count, because its receiver has not restarted since
+     */
     private boolean chooseAckReplicas(List<HostPort> replicas, int clients) {
         replicas.stream().filter(server -> status(server).isSemiSyncReplica()).forEach(ackReplicas::add);
         long known = view.keySet().stream()
                 .filter(server -> !server.equals(master) && status(server).isSemiSyncReplica())
                 .count();
         boolean isStale =
-                clients < known && !isLosslessNow() && ackReplicas.stream().allMatch(this::isDirect);
+                clients < known && !isAlreadyLossless() && ackReplicas.stream().allMatch(this::isDirect);
         if (clients != known && !isStale) {
             problems.add(master + " has " + clients + " semi-synchronous replicas, but " + known
                     + " of them are monitored: an unknown one could have the only copy of a transaction");
@@ -153,9 +157,9 @@ public final class FailoverSetup {
         return isStale;
     }
 
-    private Optional<String> restartRisk(Action.Run run, boolean isIndispensable) {
+    private Optional<String> restartRisk(Action.Run run, boolean isAckNeeded) {
         ServerStatus status = status(run.server());
-        if (isIndispensable || cluster.policy().semiSync().servers().contains(run.server())) {
+        if (isAckNeeded || cluster.policy().semiSync().servers().contains(run.server())) {
             return Optional.of("the commits of " + master + " rely on its ACKs");
         }
         // the master may have purged the binary logs that the replica would fetch again
@@ -169,29 +173,29 @@ public final class FailoverSetup {
         if (source.hasLongNetTimeout() && source.sources().isEmpty() && !isEnabledOn(master)) {
             // for when it becomes a replica
             Action.Run run = new Action.Run(master, new Operation.ConfigureReplica(false, false));
-            plan(run, false, obstacle(run, source, state, millis));
+            plan(run, false, blocker(run, source, state, millis));
         }
         if (isAsynchronous() && source.fencingAcks() > 0) {
             problems.add(
                     master + " waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none");
-        } else if (!isAsynchronous() && isLosslessNow()) {
-            // a repair would hide from the leader that commits have not waited for ACKs
+        } else if (!isAsynchronous() && isAlreadyLossless()) {
+            // not repaired: the leader must see these settings, and suspend automatic failover
             source.failoverWarnings().forEach(warning -> problems.add(master + " " + warning));
         } else if (!isAsynchronous()
                 && (source.fencingAcks() == 0 || !source.failoverWarnings().isEmpty())) {
             Action.Run run = new Action.Run(master, new Operation.ConfigureMaster(source.requiredAcks(), timeout()));
-            plan(run, true, obstacle(run, source, state, millis));
+            plan(run, true, blocker(run, source, state, millis));
             // its ACK covers every earlier commit, including those that did not wait for one
             steps.add(new Action.Run(master, new Operation.WriteMarker()));
         }
     }
 
-    private void plan(Action.Run run, boolean isRequired, Optional<String> obstacle) {
-        if (obstacle.isEmpty()) {
+    private void plan(Action.Run run, boolean isRequired, Optional<String> blocker) {
+        if (blocker.isEmpty()) {
             steps.add(run);
         } else {
             (isRequired ? problems : warnings)
-                    .add(run.server() + " needs " + settings(run) + ", but cannot be changed now: " + obstacle.get());
+                    .add(run.server() + " needs " + settings(run) + ", but cannot be changed now: " + blocker.get());
         }
     }
 
@@ -201,7 +205,7 @@ public final class FailoverSetup {
      * @param status as read on the connection that executes the operation
      * @param millis the wall clock
      */
-    public Optional<String> obstacle(Action.Run run, ServerStatus status, ReplicatedState state, long millis) {
+    public Optional<String> blocker(Action.Run run, ServerStatus status, ReplicatedState state, long millis) {
         RegisteredCluster now = state.clusters().get(cluster.alias()).orElse(null);
         if (now == null || !now.master().address().equals(master) || !status.isSameRun(status(run.server()))) {
             return Optional.of("the cluster has changed during this request");
@@ -253,7 +257,7 @@ public final class FailoverSetup {
                 .or(() -> Optional.ofNullable(step));
     }
 
-    /** What a step waits for; with null, what the end waits for. */
+    /** What must happen before this step can run; for a null step, before the setup is complete. Empty for nothing. */
     private Optional<String> pending(
             Action.@Nullable Run step, Sample<Map<HostPort, ServerStatus>> sample, int clients) {
         Map<HostPort, ServerStatus> now = sample.value();
@@ -266,12 +270,12 @@ public final class FailoverSetup {
                 return Optional.of(server + " has not reconnected to its source");
             }
         }
-        boolean isLast = step == null || step.operation() instanceof Operation.ConfigureMaster;
-        if (isLast && !isAsynchronous() && !isLosslessNow() && clients != ackReplicas.size()) {
+        boolean needsAllAcks = step == null || step.operation() instanceof Operation.ConfigureMaster;
+        if (needsAllAcks && !isAsynchronous() && !isAlreadyLossless() && clients != ackReplicas.size()) {
             return Optional.of(master + " counts " + clients + " of " + ackReplicas.size() + " semi-sync replicas");
         }
         if (step == null
-                || !(isLast
+                || !(needsAllAcks
                         || (current.isSemiSyncMaster() && status(step.server()).isSemiSyncReplica()))) {
             return Optional.empty();
         }
@@ -412,7 +416,7 @@ public final class FailoverSetup {
         return wanted.maxDataLossMillis() > 0;
     }
 
-    private boolean isLosslessNow() {
+    private boolean isAlreadyLossless() {
         return cluster.policy().semiSync().requiredAcks() > 0;
     }
 

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /**
  * Carries out a {@link FailoverSetup} on the thread of its request, on any node. Like the leader, it takes a server's lock before its Raft
- * barrier: a reparent that begins later ends its connection, and one that has begun earlier is an obstacle.
+ * barrier: a reparent that begins later ends its connection, and one that has begun earlier is a blocker.
  *
  * @param lock returns a new connection that takes the server's lock
  */
@@ -59,9 +59,9 @@ record SetupRunner(
     private Outcome<?> execute(Action.Run run) {
         HostPort server = run.server();
         // first without the lock, which would end the leader's connection during a reparent
-        Optional<String> obstacle = obstacle(run, servers.get(server).last());
-        if (obstacle.isPresent()) {
-            return notSent(obstacle.get());
+        Optional<String> blocker = blocker(run, servers.get(server).last());
+        if (blocker.isPresent()) {
+            return notSent(blocker.get());
         }
         try (MySqlAdmin admin = lock.apply(server)) {
             Outcome<ServerStatus> read = outcomeOf(admin::status);
@@ -69,9 +69,9 @@ record SetupRunner(
             if (status == null) {
                 return notSent(read.message());
             }
-            obstacle = obstacle(run, status);
-            if (obstacle.isPresent()) {
-                return notSent(obstacle.get());
+            blocker = blocker(run, status);
+            if (blocker.isPresent()) {
+                return notSent(blocker.get());
             }
             boolean isRestart = setup.restartsReceiver(run);
             // also the barrier
@@ -80,7 +80,7 @@ record SetupRunner(
                 return notSent("this node cannot reach a leader; see heliograph status");
             }
             Outcome<?> outcome = outcomeOf(() ->
-                    admin.execute(run.operation(), () -> obstacle(run, status).isEmpty(), unused -> status));
+                    admin.execute(run.operation(), () -> blocker(run, status).isEmpty(), unused -> status));
             if (isRestart
                     && outcomeOf(admin::status)
                             .result()
@@ -89,13 +89,13 @@ record SetupRunner(
                 writes.append(setup.markRestarting(state.get(), server, false));
             }
             return outcome.state() == Outcome.State.NOT_SENT
-                    ? notSent(obstacle(run, status).orElse(outcome.message()))
+                    ? notSent(blocker(run, status).orElse(outcome.message()))
                     : outcome;
         }
     }
 
-    private Optional<String> obstacle(Action.Run run, ServerStatus status) {
-        return setup.obstacle(run, status, state.get(), System.currentTimeMillis());
+    private Optional<String> blocker(Action.Run run, ServerStatus status) {
+        return setup.blocker(run, status, state.get(), System.currentTimeMillis());
     }
 
     private static Outcome<?> notSent(String cause) {

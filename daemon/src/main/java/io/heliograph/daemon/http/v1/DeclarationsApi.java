@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 public record DeclarationsApi(
         LocalNode node, Topology topology, WriteService service, WriteHandler writes, SettingsApi settings) {
 
-    /** Waiting clusters have no keys, so that {@link ClustersApi#checkSpace} does not limit them. */
+    /** Waiting clusters have no keys, so {@link ClustersApi#checkSpace} does not limit them. */
     private static final int MAX_WAITING = 10_000;
 
     private static final List<String> BODY = Stream.concat(Declaration.FIELDS.stream(), Stream.of("force", "dryRun"))

@@ -88,10 +88,10 @@ final class SimSetup {
 
     private Optional<? extends Outcome<?>> execute(Action.Run run, Predicate<String> crashes) {
         SimServer server = sim.servers.get(run.server());
-        Optional<String> obstacle = rules.obstacle(
+        Optional<String> blocker = rules.blocker(
                 run, server.status(), sim.log.state(), sim.nodes.get(0).wallMillis());
-        if (obstacle.isPresent()) {
-            return Optional.of(Outcome.failed(Outcome.State.NOT_SENT, obstacle.get()));
+        if (blocker.isPresent()) {
+            return Optional.of(Outcome.failed(Outcome.State.NOT_SENT, blocker.get()));
         }
         SimExecution<?> execution = new SimExecution<>(server, server.lock(), run.operation());
         sim.log.commit(null, rules.markRestarting(sim.log.state(), run.server(), rules.restartsReceiver(run)));

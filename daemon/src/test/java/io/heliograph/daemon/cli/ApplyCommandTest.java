@@ -298,6 +298,16 @@ class ApplyCommandTest {
     }
 
     @Test
+    void when_lossless_automatic_failover_is_turned_off_then_a_warning_says_that_commits_can_block() {
+        addOrders();
+        for (String file : List.of("orders: {" + SERVERS + "}", "orders: {}")) {
+            node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+
+            assertThat(apply(file).err()).contains("still waits for semi-sync ACKs");
+        }
+    }
+
+    @Test
     void when_a_failover_is_running_then_the_cluster_is_neither_changed_nor_pruned() {
         addOrders();
         node.masters.beginReparent(

@@ -130,7 +130,7 @@ public record SettingsApi(
         ClusterSettings current = cluster.settings().orElse(null);
         ClusterSettings next = patch.applyTo(current, cluster.master().address());
         if (next == null) {
-            return service.configure(cluster, null);
+            return warnOfSemiSync(cluster, service.configure(cluster, null));
         }
         boolean hasSameServers = current != null
                 && current.kind() == next.kind()
@@ -140,8 +140,18 @@ public record SettingsApi(
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
+        outcome = next.policy().isEnabled() ? outcome : warnOfSemiSync(cluster, outcome);
         return outcome instanceof WriteOutcome.Committed done && !hasSameServers
                 ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
+                : outcome;
+    }
+
+    /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */
+    private static WriteOutcome warnOfSemiSync(RegisteredCluster before, WriteOutcome outcome) {
+        return before.policy().semiSync().requiredAcks() > 0 && outcome instanceof WriteOutcome.Committed done
+                ? done.with(List.of(before.master().address()
+                        + " still waits for semi-sync ACKs, so its commits will block after the replicas restart:"
+                        + " enable semi-sync in the replicas' option files, or turn it off on the master"))
                 : outcome;
     }
 

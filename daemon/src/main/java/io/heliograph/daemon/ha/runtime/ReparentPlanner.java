@@ -239,7 +239,7 @@ public final class ReparentPlanner {
                 .withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
     }
 
-    /** Adds the requirements that no dynamic variable meets to the problems. Returns null if the master has not responded. */
+    /** Adds each problem that the setup cannot resolve. Returns null unless the master is writable, and is not being demoted. */
     private @Nullable FailoverSetup checkFailover(
             RegisteredCluster cluster,
             RegisteredCluster planned,
@@ -290,6 +290,11 @@ public final class ReparentPlanner {
             problems.add("no replica can be promoted");
         }
         if (!view.containsKey(master)) {
+            return null;
+        }
+        // read_only does not stop the no-op transaction of the tests, which would become errant
+        if (cluster.isDemoting() || !servers.get(master).last().isWritable()) {
+            problems.add(cluster.isDemoting() ? "a switchover or failover is running" : master + " is read-only");
             return null;
         }
         FailoverSetup setup = new FailoverSetup(

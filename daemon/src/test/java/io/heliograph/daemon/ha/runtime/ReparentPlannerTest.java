@@ -481,6 +481,26 @@ class ReparentPlannerTest {
     }
 
     @Test
+    void when_the_master_is_read_only_or_being_demoted_then_enabling_automatic_failover_writes_nothing_there() {
+        enableSemiSync();
+        Plan switchover = switchover(two);
+        List<String> statements = new CopyOnWriteArrayList<>();
+        one.fault = sql -> {
+            statements.add(sql);
+            return sql.startsWith("set global read_only") ? "hang" : null;
+        };
+
+        one.readOnly = true;
+        List<String> ofReadOnly = problems(List.of(), 0);
+        assertThat(statements).doesNotContain("flush user_resources");
+        assertThat(ofReadOnly).singleElement().asString().endsWith("is read-only");
+
+        one.readOnly = false;
+        begin(switchover);
+        assertThat(problems(List.of(), 0)).containsExactly("a switchover or failover is running");
+    }
+
+    @Test
     void when_only_one_replica_can_send_acks_then_automatic_failover_is_refused() {
         List<String> statements = replicateAsynchronously();
         three.moreStatus = DELAYED;

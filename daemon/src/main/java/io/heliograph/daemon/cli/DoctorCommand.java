@@ -194,8 +194,8 @@ final class DoctorCommand extends ClientCommand {
                                 : "restart " + address + " for " + String.join(", ", restartFor));
         if (isMaster && !restartFor.isEmpty()) {
             console()
-                    .printNote("the master will restart read-only: switch over first, or run set global read_only = 0"
-                            + " on it afterwards");
+                    .printNote("the master will restart read-only, until you run set global read_only = 0 on it;"
+                            + " for less downtime, restart the replicas first, then switch over");
         }
         return ExitCodes.DONE;
     }

@@ -156,6 +156,53 @@ class DoctorCommandTest {
     }
 
     @Test
+    void when_the_replication_password_is_denied_then_the_sql_resets_it_only_if_no_replica_uses_the_user() {
+        add();
+        master.loginError = "Access denied";
+        assertThat(run("doctor orders --sql").out()).contains("alter user 'repl'@'127.0.0.1'");
+        master.replicaUser = "repl";
+
+        Run sql = run("doctor orders --sql");
+
+        assertThat(sql).returns("", Run::out).returns(1, Run::exitCode);
+        assertThat(sql.err()).contains("replicas are logged in as repl");
+    }
+
+    @Test
+    void when_a_replica_accepts_writes_then_its_sql_fails_on_any_other_server() {
+        add();
+        two.readOnly = false;
+
+        assertThat(run("doctor orders --sql --server " + two.address()).out())
+                .containsSubsequence("sql_mode = if(@@global.server_id = '2', '', ", "set global read_only = 1;");
+    }
+
+    @Test
+    void when_automatic_failover_is_on_then_a_lost_variable_is_not_left_to_a_command_that_would_change_nothing() {
+        all().forEach(each -> each.variables.replaceAll((name, value) -> name.endsWith("_enabled") ? "OFF" : value));
+        add();
+        assertThat(run("cluster configure orders --auto-failover --max-data-loss 5s")
+                        .exitCode())
+                .isZero();
+        two.variables.put("slave_net_timeout", "60");
+
+        assertThat(run("doctor orders").out())
+                .contains("should have slave_net_timeout = 4")
+                .doesNotContain("set by --auto-failover");
+    }
+
+    @Test
+    void when_the_master_needs_a_restart_then_the_note_names_the_order_in_which_a_switchover_is_possible() {
+        add();
+        all().forEach(each -> each.variables.put("log_slave_updates", "OFF"));
+
+        assertThat(run("doctor orders --cnf").err()).contains("restart the replicas first, then switch over");
+        assertThat(run("switchover orders --dry-run").exitCode()).isOne();
+        List.of(two, three).forEach(each -> each.variables.put("log_slave_updates", "ON"));
+        assertThat(run("switchover orders --dry-run").exitCode()).isZero();
+    }
+
+    @Test
     void when_a_password_file_is_missing_then_no_statement_is_printed() {
         master.denial = "Access denied for user 'helio'@'10.0.1.6'";
         add();

@@ -329,6 +329,13 @@ public final class MySqlAdmin implements AutoCloseable {
                 .toList();
     }
 
+    /** Whether a replica is connected as this user. */
+    public synchronized boolean hasReplicaWithUser(String user) throws ServerError, IOException {
+        return !run("select id from information_schema.processlist where command like 'Binlog Dump%' and user = '"
+                        + quoted(user) + "' limit 1")
+                .isEmpty();
+    }
+
     /**
      * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its password.
      *

@@ -75,6 +75,13 @@ public final class SetupScript {
         local.add("set global " + variable + " = " + value);
     }
 
+    /** Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes. */
+    public void setReadOnly(ServerStatus replica) {
+        local.add("set session sql_mode = if(@@global.%s = '%s', '', 'run this on the replica that it was printed for')"
+                .formatted(replica.isMariaDb() ? "server_id" : "server_uuid", MySqlAdmin.quoted(replica.id())));
+        set(replica.readOnlyVariable(), "1");
+    }
+
     /**
      * Installs those of MySQL's semi-sync plugins that are not loaded. {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused
      * under {@code super_read_only}; {@code read_only} stays on meanwhile.

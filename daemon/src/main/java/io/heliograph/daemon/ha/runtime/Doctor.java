@@ -198,7 +198,7 @@ public final class Doctor {
         private void checkNode(String id, @Nullable Logins response) {
             String problem = "node " + id;
             if (response == null) {
-                problem += " does not respond, so that its logins are unknown";
+                problem += " does not respond, so its logins are unknown";
                 add(null, Need.MONITORING, State.UNKNOWN, problem);
             } else if (response.logins().isEmpty()) {
                 problem += " has no login: set topology.mysql in its configuration";
@@ -259,7 +259,10 @@ public final class Doctor {
             return String.join(", ", privileges).toLowerCase(Locale.ROOT);
         }
 
-        /** On the master, whichever server lacks it. A grant for an account that a replica lacks would stop its applier. */
+        /**
+         * Adds what a login lacks on any server to the master's script, from where it replicates. Creates the account first unless every
+         * server has it, because the grant would otherwise stop a replica's applier.
+         */
         private void repair(Logins node, User user, LoginCheck login) {
             if (login.missing().isEmpty() && login.recommended().isEmpty()) {
                 return;
@@ -279,7 +282,7 @@ public final class Doctor {
             script(master).grant(account, login.recommended());
         }
 
-        /** A user with several tasks has the password file of the first. */
+        /** If one user name serves several {@link User}s, its password file is that of the first. */
         private Account account(Logins node, User task, String name, String host) {
             User first = Stream.of(User.MONITOR, User.ADMIN)
                     .filter(user -> servers.stream()
@@ -295,8 +298,8 @@ public final class Doctor {
         }
 
         /**
-         * Only the master can test the password: on a replica, a second channel would disturb the first. For the replicas, the master's
-         * list of accounts must do.
+         * Only the master can test the password: on a replica, a second channel would disturb the first. For a replica, this only looks
+         * its account up on the master.
          */
         private void checkReplicationUser(PreflightServers connections) {
             ReplicationLogin login = settings.replication().apply(cluster.alias());
@@ -304,6 +307,8 @@ public final class Doctor {
             if (login == null || node == null) {
                 return;
             }
+            boolean isInUse = queryMaster(connections, admin -> () -> admin.hasReplicaWithUser(login.user()))
+                    .orElse(false);
             Outcome<String> test = testReplication(connections);
             List<Account> accounts = new ArrayList<>();
             clientAddresses(connections).forEach((server, addresses) -> {
@@ -314,24 +319,36 @@ public final class Doctor {
                 for (String address : addresses) {
                     Account account = account(node, User.REPLICATION, login.user(), address);
                     accounts.add(account);
-                    checkReplicationAccount(connections, server, account, server.equals(master) ? test : null);
+                    checkReplicationAccount(connections, server, account, server.equals(master) ? test : null, isInUse);
                 }
             });
             boolean isDenied = checks.stream()
                     .anyMatch(check -> check.message().equals(test.value())
                             && check.message().contains(ServerText.error("1045")));
-            for (Account account : isDenied ? accounts : List.<Account>of()) {
-                script(master).create(account);
-                script(master).setPassword(account);
-                script(master).grantReplication(account);
+            if (isDenied && isInUse) {
+                script(master)
+                        .addGap(
+                                "replicas are logged in as " + login.user()
+                                        + ", and a new password could lock them out: correct topology.replication, or name another user there");
+            } else if (isDenied) {
+                for (Account account : accounts) {
+                    script(master).create(account);
+                    script(master).setPassword(account);
+                    script(master).grantReplication(account);
+                }
             }
         }
 
         /**
          * @param test the result of {@link #testReplication}; null for a replica
+         * @param isInUse whether replicas log in as this user; a new account could then hide theirs, so it must be known to be missing
          */
         private void checkReplicationAccount(
-                PreflightServers connections, HostPort server, Account account, @Nullable Outcome<String> test) {
+                PreflightServers connections,
+                HostPort server,
+                Account account,
+                @Nullable Outcome<String> test,
+                boolean isInUse) {
             String subject = account.user() + " from " + account.host();
             String error = test == null ? null : test.value();
             if ("".equals(error)) {
@@ -358,7 +375,7 @@ public final class Doctor {
             } else {
                 add(server, Need.SWITCHOVER, State.OK, subject + " has an account");
             }
-            if (!exists.orElse(false)) {
+            if (!exists.orElse(isInUse)) {
                 script(master).create(account);
                 script(master).grantReplication(account);
             }
@@ -374,7 +391,7 @@ public final class Doctor {
 
         /**
          * The IP addresses from which each server may connect to the others: usually its own. If the master sees a replica come from
-         * elsewhere, because of NAT or a second interface, it cannot tell from which of the unexplained addresses.
+         * elsewhere, because of NAT or a second interface, that replica gets every address that belongs to no server.
          */
         private Map<HostPort, List<String>> clientAddresses(PreflightServers connections) {
             Map<HostPort, List<String>> addresses = new LinkedHashMap<>();
@@ -476,7 +493,7 @@ public final class Doctor {
             }
             if (status.isWritable() && !status.sources().isEmpty() && !server.equals(master)) {
                 add(server, Need.SWITCHOVER, State.WARNING, "is a replica, but accepts writes");
-                script(server).set(status.readOnlyVariable(), "1");
+                script(server).setReadOnly(status);
             }
         }
 
@@ -492,9 +509,14 @@ public final class Doctor {
             ReparentPlanner.Plan plan = planner.plan(cluster, Preflight.Request.switchover(null, Set.of(), ""));
             conclude(Need.SWITCHOVER, plan.problems(), "no blocker; would promote " + plan.candidate());
             List<String> problems = new ArrayList<>();
-            planner.checkAutoFailover(cluster, connections, problems)
-                    .forEach((server, variables) ->
-                            add(server, Need.AUTO_FAILOVER, State.AUTOMATIC, "set by --auto-failover: " + variables));
+            planner.checkAutoFailover(cluster, connections, problems).forEach((server, variables) -> {
+                // while automatic failover is on, repeating the option changes no server
+                if (cluster.policy().isAutomatic()) {
+                    add(server, Need.AUTO_FAILOVER, State.WARNING, "should have " + variables);
+                } else {
+                    add(server, Need.AUTO_FAILOVER, State.AUTOMATIC, "set by --auto-failover: " + variables);
+                }
+            });
             String enable = "heliograph cluster configure " + cluster.alias() + " --auto-failover";
             conclude(Need.AUTO_FAILOVER, problems, cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
             Readiness readiness = cluster.policy().isEnabled()

@@ -54,6 +54,8 @@ public final class FakeDatabase implements AutoCloseable {
     public volatile String denial = "";
     /** The address that its replicas connect from; empty to list none. Only 127.0.0.1 has a replication account. */
     public volatile String replicaHost = "";
+    /** The user that its replicas are logged in as. */
+    public volatile String replicaUser = "legacy";
     /** The global privileges of every user. */
     public volatile String privileges = "ALL PRIVILEGES";
 
@@ -413,6 +415,9 @@ public final class FakeDatabase implements AutoCloseable {
         }
         if (query.startsWith("show grants")) {
             return List.of(Map.of("Grants for me", "GRANT " + privileges + " ON *.* TO `helio`@`%`"));
+        }
+        if (query.contains("'Binlog Dump%' and user = '")) {
+            return query.contains("'" + replicaUser + "'") ? List.of(Map.of("id", "6")) : List.of();
         }
         if (query.startsWith("select left(host") && !replicaHost.isEmpty()) {
             return List.of(Map.of("client", replicaHost));

@@ -367,7 +367,10 @@ public final class ReparentPlanner {
             Readiness readiness = topology.assess(alias).orElse(null);
             boolean isVerifying = readiness instanceof Readiness.Blocked blocked
                     && blocked.blockers().stream().anyMatch(each -> each.kind() == Kind.RESTARTED);
-            if (isFresh && readiness != null && !isVerifying) {
+            // from a probe that predates the setup, the leader can conclude that a receiver needs another restart
+            boolean isRestarting = state.get().clusters().get(alias).stream()
+                    .anyMatch(cluster -> !cluster.acks().restarting().isEmpty());
+            if (isFresh && readiness != null && !isVerifying && !isRestarting) {
                 return;
             }
             pause(Duration.ofMillis(100));

@@ -57,7 +57,7 @@ final class InitCommand extends CliCommand {
             names = "--database-ca",
             paramLabel = "FILE",
             description =
-                    "CA of the database servers' certificates (PEM). Without it, database connections have no TLS.")
+                    "CA of the database servers' certificates (PEM); also used for nodes that are added later. Without one, database connections have no TLS.")
     @Nullable
     Path databaseCa;
 

@@ -51,7 +51,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             Pattern.compile("([A-Za-z0-9_-]{1,59})=([^:,\\[\\]]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}),([0-9]{1,5}))?");
 
     /**
-     * @param ca a PEM file with the CA of the servers' certificates; null for connections without TLS
+     * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, or no TLS if it has none
      * @param trustsServerKeys {@code topology.mysql.trust-server-keys}
      */
     public record DatabaseTrust(@Nullable Path ca, boolean trustsServerKeys) {}
@@ -196,15 +196,21 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
         if (isNew) {
             TokensFile.write(tokensFile, all);
         }
+        // kept, so that a node that is added later does not silently connect without TLS
+        Path databaseCa = directory.resolve(DATABASE_CA);
+        if (databases.ca() != null) {
+            Files.copy(databases.ca(), databaseCa, StandardCopyOption.REPLACE_EXISTING);
+        }
+        boolean hasDatabaseCa = Files.exists(databaseCa);
         for (Node node : created) {
             Path files = directory.resolve(node.id());
             for (String name : PASSWORDS) {
                 SecretFileWriter.write(files.resolve(name), Files.readString(cli.resolve(name)));
             }
-            if (databases.ca() != null) {
-                Files.copy(databases.ca(), files.resolve(DATABASE_CA), StandardCopyOption.REPLACE_EXISTING);
+            if (hasDatabaseCa) {
+                Files.copy(databaseCa, files.resolve(DATABASE_CA), StandardCopyOption.REPLACE_EXISTING);
             }
-            Files.writeString(files.resolve(CONFIGURATION), configuration(node));
+            Files.writeString(files.resolve(CONFIGURATION), configuration(node, hasDatabaseCa));
         }
         return created;
     }
@@ -283,7 +289,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
         return nodes.stream().map(node -> quoted(node.url())).collect(Collectors.joining(", ", "endpoints: [", "]"));
     }
 
-    private String configuration(Node self) {
+    private String configuration(Node self, boolean hasDatabaseCa) {
         String members = nodes.stream()
                 .map(node -> "    " + node.id() + ": { raft: \"" + node.raft() + "\", http: \"" + node.url() + "\" }\n")
                 .collect(Collectors.joining());
@@ -323,7 +329,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
                         self.listen(self.raft()),
                         members.stripTrailing() + "\n",
                         self.listen(self.http()),
-                        (databases.ca() == null ? "" : ", ca: " + DATABASE_CA)
+                        (hasDatabaseCa ? ", ca: " + DATABASE_CA : "")
                                 + (databases.trustsServerKeys() ? ", trust-server-keys: true" : ""));
     }
 }

@@ -172,8 +172,10 @@ class InitCommandTest {
         Path ca = directory().resolve("cli/ca.pem");
 
         init("--database-ca", ca.toString(), "dc1=10.0.1.5", "dc2=10.0.2.5");
+        init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5");
 
         assertThat(load("dc1").topology().mysql().trustServerKeys()).isTrue();
+        assertThat(load("dc3").topology().mysql().ca()).hasSameTextualContentAs(ca);
         assertThat(load("dc2").topology().mysql().ca())
                 .hasParentRaw(directory().resolve("dc2"))
                 .hasSameTextualContentAs(ca);

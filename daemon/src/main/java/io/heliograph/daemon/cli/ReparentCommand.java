@@ -125,8 +125,8 @@ abstract class ReparentCommand extends ClientCommand {
         }
         long lost = response.path("lostTransactions").asLong();
         if (lost > 0 && !response.hasNonNull("dataLoss")) {
-            printLine("at least " + lost + " transactions exist only on the dead master and "
-                    + (isDryRun ? "would be lost" : "are lost"));
+            printLine("at least " + lost + (lost == 1 ? " transaction exists" : " transactions exist")
+                    + " only on the dead master and " + (isDryRun ? "would be" : lost == 1 ? "is" : "are") + " lost");
         }
         if (!isDryRun && !response.path("reason").asText("").isEmpty()) {
             // the reason of a failover ends with its data loss, which has its own line

@@ -220,6 +220,11 @@ public final class GtidSet {
         return known;
     }
 
+    /** The {@link #size} for a message: {@code 1 transaction}, {@code 2 transactions}. */
+    public String sizeText() {
+        return size() + (size() == 1 ? " transaction" : " transactions");
+    }
+
     /** Number of transactions. */
     public long size() {
         return origins().values().stream()

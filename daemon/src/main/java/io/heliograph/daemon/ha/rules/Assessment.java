@@ -241,7 +241,7 @@ public record Assessment(
                 : best
                         + (loss.transactions(status).isEmpty()
                                 ? " may lack "
-                                : " lacks at least " + loss.transactions(status).size() + " transactions, ")
+                                : " lacks at least " + loss.transactions(status).sizeText() + ", ")
                         + loss.millis(status)
                                 .map(time -> "up to the last " + DataLoss.seconds(time))
                                 .orElse("more than the last minute")

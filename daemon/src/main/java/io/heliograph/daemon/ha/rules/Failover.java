@@ -530,7 +530,7 @@ final class Failover {
                 && reparent.semiSync().requiredAcks() > 0
                 && (isAutomatic() || (cluster.policy().isAutomatic() && areSemiSyncReplicasVerified()));
         if (!lost.isEmpty()) {
-            parts.add(candidate + " lacks at least " + lost.size() + " transactions of " + master + ": " + lost
+            parts.add(candidate + " lacks at least " + lost.sizeText() + " of " + master + ": " + lost
                     + (isProven
                             ? ". No application was told that they had committed"
                             : ". Save them before a server that has them is rebuilt"));

@@ -77,6 +77,10 @@ abstract class ClientCommand extends CliCommand {
             description = "Print each request to standard error")
     boolean verbose;
 
+    boolean printsRequests() {
+        return verbose;
+    }
+
     ApiClient api() {
         return api(chosenEndpoints());
     }
@@ -106,7 +110,7 @@ abstract class ClientCommand extends CliCommand {
 
     ApiClient api(List<Endpoint> nodes, Duration requestTimeout) {
         isJson(); // errors of the client use the chosen format
-        boolean isVerbose = option(command -> command.verbose ? Boolean.TRUE : null) != null;
+        boolean isVerbose = option(command -> command.printsRequests() ? Boolean.TRUE : null) != null;
         return new ApiClient(nodes, credentials(), requestTimeout, isVerbose ? console()::printNote : line -> {});
     }
 

@@ -26,6 +26,12 @@ final class HistoryCommand extends ClientCommand {
     @Option(names = "--limit", paramLabel = "NUMBER", description = "Maximum number of entries; default: 20.")
     int limit = 20;
 
+    /** Here, {@code --verbose} asks for the timelines. */
+    @Override
+    boolean printsRequests() {
+        return false;
+    }
+
     @Override
     public Integer call() {
         var found = ApiClient.texts(List.of());

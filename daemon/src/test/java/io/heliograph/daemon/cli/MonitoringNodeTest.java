@@ -36,7 +36,9 @@ class MonitoringNodeTest {
 
             assertThat(switchover.err()).containsSubsequence("started", "writes-stopped", "published", "promoted");
             assertThat(switchover.out()).contains(one.address() + " -> " + two.address(), "writes stopped for ");
-            assertThat(run(node, "history orders --verbose").out()).contains(switchover.err());
+            Run history = run(node, "history orders --verbose");
+            assertThat(history.out()).contains(switchover.err());
+            assertThat(history.err()).isEmpty();
             assertThat(run(node, "cluster show orders").out()).contains(switchover.err());
             assertThat(run(node, "abort orders").out()).contains("next: " + two.address() + " accepts writes");
         }

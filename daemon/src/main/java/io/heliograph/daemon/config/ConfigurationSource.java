@@ -12,6 +12,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -171,11 +172,19 @@ public final class ConfigurationSource {
     }
 
     /**
-     * @throws ConfigurationException when there are problems
+     * @throws ConfigurationException when there are problems; in the order of their lines, and then those without a line
      */
     public void throwProblems() throws ConfigurationException {
         if (!problems.isEmpty()) {
-            throw new ConfigurationException(problems);
+            throw new ConfigurationException(problems.stream()
+                    .sorted(Comparator.comparingInt(this::line))
+                    .toList());
         }
+    }
+
+    private int line(Problem problem) {
+        String prefix = file + ":";
+        String number = problem.where().startsWith(prefix) ? problem.where().substring(prefix.length()) : "";
+        return number.matches("[0-9]{1,9}") ? Integer.parseInt(number) : Integer.MAX_VALUE;
     }
 }

@@ -110,8 +110,8 @@ class CheckConfigTest {
                         "heliograph: " + file
                                 + ":5: raft.members.dc1.http: 'http://127.0.0.1:70000' is not a URL like http://10.0.1.5:3000",
                         "heliograph: " + file + ":6: http.listen: port 70000 is not between 1 and 65535",
+                        "heliograph: " + file + ":9: logg: is not a known key; did you mean 'log'?",
                         "heliograph: " + file
-                                + ":10: log.level: 'loud' is not one of off, error, warn, info, debug, trace",
-                        "heliograph: " + file + ":9: logg: is not a known key; did you mean 'log'?");
+                                + ":10: log.level: 'loud' is not one of off, error, warn, info, debug, trace");
     }
 }

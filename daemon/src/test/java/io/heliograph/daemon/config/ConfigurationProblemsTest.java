@@ -295,9 +295,9 @@ class ConfigurationProblemsTest {
                 MINIMAL
                         + "log:\n  level: verbose\n  format: xml\n  levels: { a.b: 3, '..': info, c: [], d: debug }\n  file: x\n",
                 "h.yaml:9: log.level: 'verbose' is not one of off, error, warn, info, debug, trace",
+                "h.yaml:10: log.format: 'xml' is not one of text, json",
                 "h.yaml:11: log.levels.a.b: '3' is not one of off, error, warn, info, debug, trace",
                 "h.yaml:11: log.levels.c: should be one value",
-                "h.yaml:10: log.format: 'xml' is not one of text, json",
                 "h.yaml:11: log.levels...: is not a logger name, for example io.heliograph.daemon.http",
                 "h.yaml:12: log.file: is not a known key; known here: level, levels, format");
     }

@@ -204,6 +204,12 @@ final class ApplyCommand extends ClientCommand {
         if (api == null) {
             return;
         }
+        if (dryRun
+                && declaration.has("autoFailover")
+                && Stream.of("autoFailover", "servers", "noPromote", "maxDataLoss")
+                        .anyMatch(field -> !declaration.path(field).equals(current.path(field)))) {
+            report.withArrayProperty("warnings").add("the dry run did not check whether automatic failover would work");
+        }
         if (!dryRun && current.isEmpty() && declaration.has("autoFailover")) {
             // if the servers are not ready for automatic failover, the cluster is at least monitored
             put(api, alias, declaration.deepCopy().without("autoFailover"), report);
@@ -234,6 +240,12 @@ final class ApplyCommand extends ClientCommand {
         }
         if (known(alias).path("promoting").asBoolean()) {
             throw CliException.refused("not removed, because a switchover or failover is running");
+        }
+        if (known(alias).path("paused").asBoolean()
+                || known(alias).path("suspended").asBoolean()) {
+            throw CliException.refused(
+                    "not removed, because that would end a pause, maintenance or suspension; run heliograph cluster remove "
+                            + alias);
         }
         if (!dryRun) {
             send(api, "DELETE", ClusterCommand.path(alias), "");
@@ -296,11 +308,12 @@ final class ApplyCommand extends ClientCommand {
             String result = report.path("result").asText();
             String master = ClusterText.suffix("; master ", report.path("master"));
             String remark = report.path("waiting").asBoolean() ? "; waits for its first publish" : master;
+            String keys = report.hasNonNull("master") ? "; its keys stay in the stores" : "";
             switch (result) {
                 case "failed" -> printLine(alias + (dryRun ? ": would fail" : ": failed"));
                 case "unchanged" -> {}
                 default -> printLine(alias + ": " + (dryRun ? "would be " : "") + result
-                        + (result.equals("removed") ? "; its keys stay in the stores" : remark));
+                        + (result.equals("removed") ? keys : remark));
             }
             report.path("difference").forEach(line -> printLine("  " + line.asText()));
             report.path("serverChanges").forEach(line -> printLine("  " + line.asText()));

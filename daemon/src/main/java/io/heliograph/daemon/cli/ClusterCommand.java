@@ -112,7 +112,7 @@ final class ClusterCommand {
 
         @Override
         void printWrite(JsonNode response) {
-            printLine(alias + (deleteKeys ? " removed" : " removed; its keys stay in the stores"));
+            printLine(alias + (deleteKeys ? " removed" : " removed; its keys, if any, stay in the stores"));
             if (deleteKeys) {
                 super.printWrite(response);
             }

@@ -150,7 +150,7 @@ class ApplyCommandTest {
                         "yaml:6: clusters.orders.servers: 'db2' is not host:port",
                         "yaml:8: clusters.orders.servers: lists db3:3306 twice",
                         "yaml:9: clusters.orders.cooldwn: is not a known key; did you mean 'cooldown'?",
-                        "yaml:10: clusters.orders.max-data-loss: should be a time from 3s to 50s",
+                        "yaml:10: clusters.orders.max-data-loss: should be a time from 3s to 50s, such as 5s, or none, not",
                         "yaml:11: clusters.orders.auto-failover: 'maybe' is not one of",
                         "yaml:12: clusters.orders.same-dc-only: needs the data centre of every server",
                         "yaml:15: clusters.orders.prefer: names db9:3306",
@@ -163,6 +163,11 @@ class ApplyCommandTest {
                         "yaml:23: clusters.pg.auto-failover: automatic failover supports only MySQL",
                         "yaml:24: clusters.cut: should list its servers, or be {}",
                         "yaml:25: cluster: is not a known key; did you mean 'clusters'?");
+        assertThat(run.err()
+                        .lines()
+                        .map(line -> Integer.parseInt(line.replaceFirst(".*yaml:(\\d+):.*", "$1")))
+                        .toList())
+                .isSorted();
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(node.log.appended()).isZero();
     }
@@ -352,9 +357,7 @@ class ApplyCommandTest {
 
         done("publish legacy db1:3306");
         apply("legacy: {}", "--prune")
-                .expectDone(
-                        "gone: removed; its keys stay in the stores",
-                        "0 added, 0 changed, 1 removed, 1 unchanged, 0 failed");
+                .expectDone("gone: removed", "0 added, 0 changed, 1 removed, 1 unchanged, 0 failed");
 
         assertThat(clusters().waiting()).isEmpty();
         run("publish gone db2:3306").expectFailure(1, "no cluster has the alias 'gone'");
@@ -408,7 +411,10 @@ class ApplyCommandTest {
             assertThat(orders().monitoring()).isPresent();
 
             two.variables.put("log_bin", "ON");
-            assertThat(apply(file, "--dry-run").out()).contains("+ auto-failover true");
+            Run dryRun = apply(file, "--dry-run");
+            assertThat(dryRun.out()).contains("+ auto-failover true");
+            assertThat(dryRun.err())
+                    .contains("orders: the dry run did not check whether automatic failover would work");
             assertThat(orders().policy().isEnabled()).isFalse();
             two.heartbeat = "30.000";
             Run enabled = apply(file);
@@ -428,7 +434,8 @@ class ApplyCommandTest {
         String renamed = "shop: {" + SERVERS + "}";
         expectFailed(apply(renamed), "db1:3306 is also a server of orders, which is not in the file");
         expectFailed(apply(renamed, "--prune"), "orders: not removed, because shop failed to take over db1:3306");
-        assertThat(apply("other: {}", "--prune", "--dry-run").out()).contains("orders: would be removed");
+        assertThat(apply("other: {}", "--prune", "--dry-run").out())
+                .contains("orders: would be removed; its keys stay in the stores");
         assertThat(clusters().all()).hasSize(1);
 
         assertThat(apply("other: {}", "--prune").exitCode()).isZero();
@@ -497,5 +504,26 @@ class ApplyCommandTest {
         node.log.becomeLeader();
         assertThat(apply(file).exitCode()).isZero();
         assertThat(clusters().waiting()).hasSize(100);
+    }
+
+    @Test
+    void when_a_cluster_is_paused_in_maintenance_or_suspended_then_it_is_not_pruned() {
+        addOrders();
+        node.setPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
+        node.commit(new Command.Pause("orders", null, System.currentTimeMillis() + 3_600_000, 0, ""));
+        expectNotPruned();
+        done("resume orders");
+        node.commit(new Command.Pause("orders", DB2, System.currentTimeMillis() + 3_600_000, 0, ""));
+        expectNotPruned();
+        done("resume --server db2:3306");
+        assertThat(apply("other: {}", "--prune", "--dry-run").exitCode()).isZero();
+        node.commit(new Command.SuspendFailover("orders"));
+        expectNotPruned();
+    }
+
+    private void expectNotPruned() {
+        expectFailed(apply("other: {}", "--prune", "--dry-run"), "heliograph cluster remove orders");
+        expectFailed(apply("other: {}", "--prune"), "heliograph cluster remove orders");
+        assertThat(clusters().all()).hasSize(1);
     }
 }

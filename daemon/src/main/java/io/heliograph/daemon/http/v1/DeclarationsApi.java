@@ -80,11 +80,17 @@ public record DeclarationsApi(
                         cluster == null ? null : cluster.master().address().toString())
                 .put("inScope", request.caller().mayChange(alias))
                 .put("suspended", cluster != null && cluster.policy().isSuspended())
+                .put("paused", cluster != null && isPaused(cluster))
                 .put("promoting", cluster != null && isPromoting(cluster))
                 .set(
                         "declaration",
                         Declaration.of(
                                 cluster == null ? null : cluster.settings().orElse(null)));
+    }
+
+    /** Whether the cluster has a pause of its own, or a server in maintenance. */
+    private static boolean isPaused(RegisteredCluster cluster) {
+        return cluster.restrictions().pauses().stream().anyMatch(pause -> pause.until() > System.currentTimeMillis());
     }
 
     /** Whether a reparent has yet to make its candidate writable. The repointing that follows lasts as long as the old master is dead. */
@@ -162,9 +168,7 @@ public record DeclarationsApi(
             throw HttpProblem.conflict("a switchover or failover is running; try again when it has ended");
         }
         if (declared == null) {
-            if (cluster.policy().isSuspended()
-                    || cluster.restrictions().pauses().stream()
-                            .anyMatch(pause -> pause.until() > System.currentTimeMillis())) {
+            if (cluster.policy().isSuspended() || isPaused(cluster)) {
                 throw HttpProblem.conflict(
                         "stopping its monitoring would end a pause, maintenance or suspension; list its servers, or run "
                                 + configure + " --no-monitor");

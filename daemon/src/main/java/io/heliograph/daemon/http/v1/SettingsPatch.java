@@ -147,13 +147,13 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
     }
 
     private static long maxDataLossMillis(String text) {
-        return Durations.parse(text)
+        return Durations.parse(text.equals("none") ? "0s" : text)
                 .filter(loss ->
                         loss.isZero() || (loss.compareTo(MIN_DATA_LOSS) >= 0 && loss.compareTo(MAX_DATA_LOSS) <= 0))
                 .orElseThrow(() -> Fields.invalid(
                         "maxDataLoss",
                         "should be a time from " + Durations.text(MIN_DATA_LOSS) + " to "
-                                + Durations.text(MAX_DATA_LOSS) + ", such as 5s, or 0s for none, not '" + text + "'"))
+                                + Durations.text(MAX_DATA_LOSS) + ", such as 5s, or none, not '" + text + "'"))
                 .toMillis();
     }
 

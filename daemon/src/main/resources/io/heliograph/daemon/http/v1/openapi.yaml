@@ -91,9 +91,10 @@ paths:
                         master: { description: Null while the cluster waits for its first one., type: [string, "null"] }
                         inScope: { description: False if the caller's token is limited to other clusters., type: boolean }
                         suspended: { description: Automatic failover is suspended., type: boolean }
+                        paused: { description: The cluster has a pause of its own or a server in maintenance., type: boolean }
                         promoting: { description: A switchover or failover has yet to make its candidate writable., type: boolean }
                         declaration: { $ref: "#/components/schemas/Declaration" }
-                      required: [alias, master, inScope, suspended, promoting, declaration]
+                      required: [alias, master, inScope, suspended, paused, promoting, declaration]
                       additionalProperties: false
                 required: [role, clusters]
                 additionalProperties: false
@@ -159,7 +160,7 @@ paths:
                 dataCentres: *dataCentres
                 monitor: { description: "false stops monitoring and drops all settings.", type: boolean }
                 autoFailover: { type: boolean }
-                maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover may lose the writes of this period, from 3s to 50s. 0s: semi-sync must prove that none is lost." }
+                maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover may lose the writes of this period, from 3s to 50s. none or 0s: semi-sync must prove that none is lost." }
                 failoverDelay: { type: string, example: "30s", description: "How long the master must be dead before an automatic failover, from 1400ms to 10m. default: 1400ms." }
                 cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }

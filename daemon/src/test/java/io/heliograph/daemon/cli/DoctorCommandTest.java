@@ -250,4 +250,33 @@ class DoctorCommandTest {
         add();
         assertThat(run("doctor " + arguments)).returns(exitCode, Run::exitCode).returns("", Run::out);
     }
+
+    @Test
+    void when_a_detached_server_has_errant_transactions_then_they_are_listed() {
+        add();
+        three.follow(null);
+        assertThat(run("doctor orders").out()).doesNotContain("errant");
+
+        three.writePrivileged();
+        assertThat(run("doctor orders").out()).contains("has errant transactions: 0-3:");
+    }
+
+    @Test
+    void when_a_replica_is_down_then_the_advice_is_to_start_it_and_not_to_accept_data_loss() {
+        add();
+        three.down();
+        assertThat(run("doctor orders").out())
+                .contains("start or repair " + three.address())
+                .doesNotContain("--max-data-loss");
+    }
+
+    @Test
+    void when_a_lagging_replica_is_still_a_semi_sync_master_then_the_statement_is_named() {
+        add();
+        three.moreStatus = Map.of("Seconds_Behind_Master", "101");
+        assertThat(run("doctor orders").out()).contains("is 101 s behind").doesNotContain("set global");
+
+        three.variables.put("rpl_semi_sync_master_enabled", "ON");
+        assertThat(run("doctor orders").out()).contains("set global rpl_semi_sync_master_enabled = 0");
+    }
 }

@@ -229,10 +229,15 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
                     Condition.ERRANT_TRANSACTIONS);
         }
         if (masterProbe.writable() && status.lagSeconds() > MAX_LAG_SECONDS) {
+            // an old master that was reattached by hand
+            String cause = status.fencingAcks() > 0
+                    ? "; as a semi-sync master, its applier waits for ACKs (on that server, run set global "
+                            + status.semiSyncVariable(true, "enabled") + " = 0)"
+                    : "";
             return fault(
                     server,
                     Kind.REPLICA_LAGGING,
-                    "is " + status.lagSeconds() + " s behind",
+                    "is " + status.lagSeconds() + " s behind" + cause,
                     status.lagSeconds() > LAG_WARNING_SECONDS ? Condition.REPLICA_LAGGING : Condition.NONE);
         }
         GtidSet suspected = uniqueTo(status.everOriginated(), server, view);

@@ -91,7 +91,7 @@ public final class FailoverSetup {
                 // those that add an ACK come before those whose restart takes one away
                 .sorted(Comparator.comparing(server -> status(server).isSemiSyncReplica()))
                 .toList();
-        boolean hasUncountedAcks = !isAsynchronous() && chooseAckReplicas(replicas, clients);
+        boolean hasUncountedAcks = !isAsynchronous() && chooseAckReplicas(next.servers(), replicas, clients);
         int connected = clients;
         for (HostPort server : replicas) {
             ServerStatus status = status(server);
@@ -121,7 +121,7 @@ public final class FailoverSetup {
      *
      * @return whether a replica has ACKs enabled that the master does not count, because its receiver has not restarted since
      */
-    private boolean chooseAckReplicas(List<HostPort> replicas, int clients) {
+    private boolean chooseAckReplicas(List<HostPort> servers, List<HostPort> replicas, int clients) {
         replicas.stream().filter(server -> status(server).isSemiSyncReplica()).forEach(ackReplicas::add);
         long known = view.keySet().stream()
                 .filter(server -> !server.equals(master) && status(server).isSemiSyncReplica())
@@ -149,10 +149,17 @@ public final class FailoverSetup {
                 .limit(Math.max(0, needed - ackReplicas.size()))
                 .forEach(ackReplicas::add);
         if (ackReplicas.size() < needed) {
+            String advice = servers.stream()
+                    .filter(server ->
+                            !server.equals(master) && !excluded.contains(server) && !ackReplicas.contains(server))
+                    .filter(server ->
+                            !view.getOrDefault(server, ProbeResult.NOT_PROBED).receiving())
+                    .findFirst()
+                    .map(server -> "first start or repair " + server)
+                    .orElse("to accept data loss with asynchronous replication, add --max-data-loss 5s");
             problems.add((ackReplicas.size() + excluded.size()) + " of the replicas can send semi-sync ACKs, but "
                     + (source.requiredAcks() + 1)
-                    + " must: after one is promoted, its commits need ACKs from the others;"
-                    + " to accept data loss with asynchronous replication, add --max-data-loss 5s");
+                    + " must: after one is promoted, its commits need ACKs from the others; " + advice);
         }
         return isStale;
     }

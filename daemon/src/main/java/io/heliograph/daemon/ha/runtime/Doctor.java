@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.runtime;
 import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
@@ -465,6 +466,20 @@ public final class Doctor {
                 }
                 optionFiles.put(server, OptionFile.of(status, source, isLossless, isPromotable, runsEvents));
                 checkSettings(server, status, isPromotable);
+                // the preflight checks report only that such a server does not replicate
+                GtidSet errant = status.executed()
+                        .subtract(source.executed())
+                        .subtract(status.executed().of(source.id()));
+                if (connections.statuses().containsKey(master)
+                        && !server.equals(master)
+                        && !status.isReplicating()
+                        && !errant.isEmpty()) {
+                    add(
+                            server,
+                            Need.SWITCHOVER,
+                            State.WARNING,
+                            "has errant transactions: " + errant + "; save them, then rebuild the server");
+                }
                 if (isLossless
                         && isPromotable
                         && outcomeOf(connections.get(server)::defersBinlogSync)

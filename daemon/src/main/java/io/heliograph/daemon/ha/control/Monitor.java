@@ -498,8 +498,9 @@ final class Monitor {
                 .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
                 .subtract(current.executed())
                 .subtract(former.executed().of(current.id())); // received since the master's last probe
-        String detail =
-                errant.isEmpty() ? "" : server + " has " + errant.sizeText() + " that " + master + " lacks: " + errant;
+        String detail = errant.isEmpty()
+                ? server + " had errant transactions, and has not rejoined"
+                : server + " has " + errant.sizeText() + " that " + master + " lacks: " + errant;
         // a receiver that has lost the master says nothing about errant transactions
         boolean hasRejoined = view.rootOf(server).equals(master)
                 || master.equals(view.get(server).source());

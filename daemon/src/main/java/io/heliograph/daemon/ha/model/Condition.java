@@ -65,8 +65,7 @@ public enum Condition {
     DEAD_REPLICA(
             Severity.WARNING,
             "a replica is unreachable",
-            "start it; if it is gone for good, run heliograph cluster configure ALIAS --remove-server SERVER"
-                    + " (if too few replicas remain for automatic failover, add --server with a replacement, or --no-auto-failover)"),
+            "start it; if it is gone for good, run heliograph cluster configure ALIAS --remove-server SERVER"),
     REPLICATION_STOPPED(
             Severity.WARNING,
             "replication has stopped on a replica",

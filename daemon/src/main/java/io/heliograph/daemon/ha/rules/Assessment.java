@@ -77,8 +77,8 @@ public record Assessment(
                     .forEach(server -> blockers.add(new Blocker(
                             Blocker.Kind.WRITES_BLOCKED,
                             server,
-                            stoppingBlocksWrites(server),
-                            "heliograph resume --server " + server)));
+                            stoppingBlocksWrites(server) + "; keep it running until another one does",
+                            "")));
             return new Readiness.Blocked(blockers);
         }
         Ranking ranking = new Ranking(cluster, view);

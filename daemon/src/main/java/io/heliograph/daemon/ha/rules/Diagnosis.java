@@ -12,12 +12,14 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -112,8 +114,32 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                     verdict, master, Condition.MASTER_UNMONITORED.advice(alias, server), "heliograph history " + alias);
         }
         Condition condition = verdict.condition();
-        return new Diagnosis(
-                verdict, master, condition.advice(alias, server), command(cluster, condition, server, view, millis));
+        String advice = condition.advice(alias, server);
+        if (advice.endsWith("--remove-server " + server)) {
+            advice += removalOptions(cluster, server, view, millis);
+        }
+        return new Diagnosis(verdict, master, advice, command(cluster, condition, server, view, millis));
+    }
+
+    /** What {@code --remove-server} needs in addition, so that it is not refused; empty for nothing. */
+    private static String removalOptions(RegisteredCluster cluster, HostPort server, ClusterView view, long millis) {
+        List<Candidate> others = Candidates.of(cluster, view.withAliases(), millis).all().stream()
+                .filter(each -> !each.server().equals(server)
+                        && !cluster.acks().excluded().contains(each.server()))
+                .toList();
+        long usable = others.stream()
+                .filter(each ->
+                        each.isEligible() || cluster.semiSync().servers().contains(each.server()))
+                .count();
+        if (cluster.monitoring().orElseThrow().servers().size() <= 2) {
+            return " --server REPLACEMENT, because a monitored cluster needs two servers";
+        }
+        boolean isEnough =
+                usable + cluster.acks().excluded().size() > cluster.semiSync().requiredAcks()
+                        && others.stream().allMatch(each -> each.condition() == Condition.NONE);
+        return isEnough || !cluster.policy().isAutomatic()
+                ? ""
+                : " --no-auto-failover, because the other replicas do not suffice for automatic failover";
     }
 
     private static String command(
@@ -217,10 +243,14 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         if ((policy.isAutomatic() || policy.isSuspended())
                 && MINOR.contains(condition)
                 && readiness instanceof Readiness.Blocked blocked) {
-            return blocked(
-                    Condition.FAILOVER_UNAVAILABLE,
-                    "automatic failover is unavailable",
-                    blocked.blockers().get(0));
+            Blocker first = blocked.blockers().get(0);
+            return first.message().startsWith("automatic failover is ")
+                    ? new Diagnosis(
+                            new Verdict(null, Condition.FAILOVER_UNAVAILABLE, first.message()),
+                            master,
+                            "",
+                            first.command())
+                    : blocked(Condition.FAILOVER_UNAVAILABLE, "automatic failover is unavailable", first);
         }
         if (condition == Condition.NONE && readiness instanceof Readiness.Ready ready) {
             return ready.warnings().stream()

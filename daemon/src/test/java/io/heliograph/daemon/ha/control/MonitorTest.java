@@ -805,7 +805,7 @@ class MonitorTest {
     @Test
     void when_a_server_with_errant_transactions_is_removed_as_advised_then_the_condition_ends() {
         switchOverLeavingErrantTransactions();
-        assertThat(status().message()).endsWith("--remove-server db1:3306");
+        assertThat(status().message()).startsWith("db1:3306 ").endsWith("--remove-server db1:3306");
 
         node.setServers("orders", List.of(DB2, DB3));
         observed = Map.of(DB2, observed.get(DB2), DB3, observed.get(DB3));

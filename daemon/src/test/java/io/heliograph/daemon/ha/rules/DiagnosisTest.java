@@ -7,6 +7,7 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -130,5 +131,35 @@ class DiagnosisTest {
         Diagnosis diagnosis = Diagnosis.of(cluster(DB1, AUTOMATIC, null), condition);
         assertThat(diagnosis.status("orders", null, null, Instant.EPOCH).message())
                 .doesNotContain("ALIAS", "SERVER");
+    }
+
+    @Test
+    void when_the_blocker_names_automatic_failover_then_the_message_does_not_repeat_that() {
+        Blocker cooldown = new Blocker(Blocker.Kind.COOLDOWN, "automatic failover is in cooldown");
+        assertThat(status(Condition.NONE, AUTOMATIC, new Readiness.Blocked(List.of(cooldown)))
+                        .message())
+                .isEqualTo(cooldown.message());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DEAD_REPLICA", "ERRANT_TRANSACTIONS"})
+    void when_removing_a_server_would_be_refused_then_the_advice_has_the_missing_option(Condition condition) {
+        assertThat(adviceAboutDb2(condition, 2, false)).contains("--remove-server db2:3306 --server REPLACEMENT");
+        assertThat(adviceAboutDb2(condition, 3, true)).contains("--remove-server db2:3306 --no-auto-failover");
+        assertThat(adviceAboutDb2(condition, 3, false)).endsWith("--remove-server db2:3306");
+        assertThat(adviceAboutDb2(condition, 4, true)).endsWith("--remove-server db2:3306");
+    }
+
+    private static String adviceAboutDb2(Condition condition, int size, boolean isLossless) {
+        List<HostPort> servers = List.of(DB1, DB2, HostPort.parse("db3:3306"), HostPort.parse("db4:3306"))
+                .subList(0, size);
+        RegisteredCluster cluster = cluster(DB1, FailoverPolicy.NONE, null)
+                .withMonitoring(new Monitoring(Monitoring.Kind.MYSQL, servers, List.of()))
+                .withPolicy(
+                        isLossless
+                                ? FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of())
+                                : FailoverPolicy.NONE);
+        return Diagnosis.of(cluster, new Verdict(null, condition, "", DB2), VIEW, 0)
+                .advice();
     }
 }

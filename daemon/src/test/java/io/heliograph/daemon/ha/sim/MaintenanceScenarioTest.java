@@ -72,7 +72,8 @@ class MaintenanceScenarioTest extends Scenario {
                 .as("the operator was told that it may be stopped")
                 .isTrue();
         assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
-                .anyMatch(blocker -> blocker.message().startsWith("stopping db3:3306 will block writes"));
+                .anyMatch(blocker -> blocker.message().startsWith("stopping db3:3306 will block writes")
+                        && blocker.command().isEmpty());
     }
 
     @ParameterizedTest

@@ -54,7 +54,8 @@ class ConfigurationReferenceTest {
     @Test
     void when_a_key_is_changed_then_it_needs_either_a_restart_or_a_reload() {
         for (Row key : stores.keySet()) {
-            boolean live = key.path().matches("(stores\\[]|snapshot|log)\\..*");
+            boolean live = key.path()
+                    .matches("(stores\\[]|snapshot|log|topology\\.(mysql|postgresql|admin|replication|clusters))\\..*");
             assertThat(key.change()).as(key.path()).isEqualTo(live ? "reload" : "restart");
         }
     }

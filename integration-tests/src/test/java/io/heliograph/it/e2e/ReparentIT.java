@@ -368,7 +368,10 @@ class ReparentIT extends ReparentFixture {
             assertThat(block).contains("db" + i + ":3306");
             block = block.replace("db" + i + ":3306", address(i));
         }
-        return block.lines().filter(line -> !line.isBlank()).toList();
+        // the accounts exist already; the tutorial's test runs doctor
+        return block.lines()
+                .filter(line -> line.startsWith("heliograph cluster "))
+                .toList();
     }
 
     /** Master, revision, settings, cooldown and history of the cluster, and its keys in each node's store. */

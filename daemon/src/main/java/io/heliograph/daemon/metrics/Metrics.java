@@ -1,5 +1,6 @@
 package io.heliograph.daemon.metrics;
 
+import io.heliograph.command.Step;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.DeliveryMetrics;
@@ -28,6 +29,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -79,6 +81,9 @@ public final class Metrics implements DeliveryMetrics {
             .register(registry);
     private final MultiGauge readiness = MultiGauge.builder("heliograph.failover.ready")
             .description("1 if the cluster would fail over now, 0 if that is blocked")
+            .register(registry);
+    private final MultiGauge outage = MultiGauge.builder("heliograph.last.outage.seconds")
+            .description("How long writes stopped in the cluster's last switchover or failover")
             .register(registry);
     private final MultiGauge lag = MultiGauge.builder("heliograph.replication.lag.seconds")
             .description("Replication lag of each monitored replica; NaN if unknown")
@@ -298,6 +303,17 @@ public final class Metrics implements DeliveryMetrics {
         }
     }
 
+    private void updateOutages() {
+        Map<Tags, MultiGauge.Row<?>> newest = new HashMap<>();
+        for (MasterChange change : masterChanges.get()) {
+            Tags tags = Tags.of("cluster", change.alias(), "kind", change.kind().text());
+            Step.outageMillis(change.timeline())
+                    .filter(millis -> isRegistered.test(change.alias()))
+                    .ifPresent(millis -> newest.put(tags, MultiGauge.Row.of(tags, millis / 1000.0)));
+        }
+        outage.register(newest.values(), true);
+    }
+
     private void updateTopology() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         List<MultiGauge.Row<?>> ready = new ArrayList<>();
@@ -393,6 +409,7 @@ public final class Metrics implements DeliveryMetrics {
         updateTopology();
         updateLags();
         updateMasterChanges();
+        updateOutages();
         removeObsolete();
         return registry.scrape();
     }

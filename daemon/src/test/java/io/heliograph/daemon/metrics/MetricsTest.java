@@ -3,6 +3,7 @@ package io.heliograph.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -72,6 +73,20 @@ class MetricsTest {
                         "heliograph_topology_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
     }
 
+    private static MasterChange failover(long outageMillis) {
+        HostPort server = HostPort.parse("db1:3306");
+        List<Step> timeline =
+                List.of(new Step(0, Step.Type.WRITES_STOPPED, ""), new Step(outageMillis, Step.Type.PROMOTED, ""));
+        return new MasterChange(
+                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline);
+    }
+
+    @Test
+    void when_a_cluster_has_failed_over_twice_then_the_last_outage_is_reported() {
+        assertThat(scrape().lines().filter(line -> line.startsWith("heliograph_last_outage")))
+                .containsExactly("heliograph_last_outage_seconds{cluster=\"orders\",kind=\"failover\"} 2.4");
+    }
+
     @Test
     void when_the_lag_of_a_replica_is_unknown_then_it_is_not_reported_as_a_number() {
         assertThat(scrape().lines())
@@ -97,7 +112,12 @@ class MetricsTest {
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
         metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));
-        metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")), alias -> true);
+        metrics.watchHistory(
+                () -> List.of(
+                        failover(9_000),
+                        failover(2_400),
+                        change(1, Instant.now().plusSeconds(9), "hook")),
+                alias -> true);
         metrics.watchCertificate("http", () -> Optional.of(Instant.ofEpochSecond(1_900_000_000)));
         metrics.watchStores(() -> List.of(new StoreStatus(
                 "consul",

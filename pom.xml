@@ -255,6 +255,19 @@
         <version>${sqlite-jdbc.version}</version>
       </dependency>
       <dependency>
+        <!-- StaticFiles names this version, too. -->
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-html</artifactId>
+        <version>3.3.2</version>
+        <exclusions>
+          <!-- only TypeScript declarations -->
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>

@@ -487,6 +487,14 @@ public record ServerStatus(
         return isMariaDb() ? "read_only" : "super_read_only";
     }
 
+    /**
+     * The errant transactions of a server that does not replicate, such as an old master. The master's own transactions do not count,
+     * because its status can be the older one.
+     */
+    public GtidSet errantComparedTo(ServerStatus master) {
+        return executed().subtract(master.executed()).subtract(executed().of(master.id()));
+    }
+
     // ---- version
 
     public boolean isMariaDb() {

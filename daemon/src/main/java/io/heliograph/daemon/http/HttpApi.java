@@ -24,6 +24,7 @@ import io.heliograph.daemon.http.v1.LeaderApi;
 import io.heliograph.daemon.http.v1.MembersApi;
 import io.heliograph.daemon.http.v1.NodesApi;
 import io.heliograph.daemon.http.v1.NotifyApi;
+import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
 import io.heliograph.daemon.http.v1.PublishCheck;
@@ -87,7 +88,9 @@ public final class HttpApi {
         members.addTo(router);
         new EpochApi(node, epochs, service, writes).addTo(router);
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);
-        new PendingApi(node).addTo(router);
+        PendingApi pending = new PendingApi(node);
+        pending.addTo(router);
+        new OverviewApi(node, nodes, pending, topology).addTo(router);
         events.addTo(router);
         new HealthApi(node, topology, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);

@@ -1,154 +1,278 @@
-// Dialogs for changes. Each describes the effect and needs a confirmation.
+// The dialogs for changes. Each shows what will happen and asks for a reason, then shows the progress and the outcome.
 
-import { send, token } from "./api.js";
-import { el, servers, shown } from "./views.js";
+import { clusterPath, send } from "./api.js";
+import { html, nothing, render } from "./lit-html.js";
+import { blockers, mark, outcome, plural, timeline, until } from "./parts.js";
 
-const dialog = document.getElementById("dialog");
-const form = document.getElementById("dialog-form");
-const error = document.getElementById("dialog-error");
-const confirmButton = document.getElementById("dialog-yes");
-let run = async () => {};
-let updateText = () => {};
+const PROGRESS_MS = 300;
+const MAX_REASON = 300; // the limit of the audit log
 
-document.getElementById("dialog-no").addEventListener("click", () => dialog.close());
-form.addEventListener("input", () => updateText());
-form.addEventListener("submit", async (event) => {
-  event.preventDefault();
-  confirmButton.disabled = true;
-  error.hidden = true;
-  try {
-    await run(Object.fromEntries(new FormData(form)));
-    dialog.close();
-  } catch (e) {
-    error.textContent = shown(e.message) + (e.status === 401 ? " Enter a token first." : "");
-    error.hidden = false;
-  } finally {
-    confirmButton.disabled = false;
-  }
-});
+const element = document.getElementById("dialog");
+let current = null;
+element.addEventListener("close", () => !element.open && (current = null));
 
-function openDialog({ title, text, fields = [], content = [], button, action }) {
-  dialog.classList.toggle("wide", content.length > 0);
-  document.getElementById("dialog-title").textContent = shown(title);
-  document.getElementById("dialog-fields").replaceChildren(
-    ...fields.map((field) =>
-      el("label", {}, field.label, el("input", { name: field.name, type: field.type ?? "text", required: field.required, value: field.value, autocomplete: "off", spellcheck: "false", placeholder: field.placeholder }))
-    ),
-    ...content
-  );
-  document.getElementById("dialog-no").hidden = content.length > 0;
-  error.hidden = true;
-  // the text depends on the values entered so far
-  updateText = () => {
-    const values = Object.fromEntries(new FormData(form));
-    document.getElementById("dialog-text").textContent = shown(typeof text === "function" ? text(values) : text);
+// Opens a dialog, and returns its state. A dialog that was closed, or replaced by another, is no longer drawn.
+//   label: of the button that confirms
+//   form(): the content before the confirmation
+//   isReady(): whether the operator may confirm
+//   run(values): makes the change, and returns the outcome to show; may set state.progress meanwhile
+function open({ title, label, form, isReady = () => true, run }) {
+  const state = { phase: "form", progress: nothing, result: nothing, problem: null };
+  const submit = async (event) => {
+    event.preventDefault();
+    const values = Object.fromEntries(new FormData(event.target));
+    state.update({ phase: "running", problem: null });
+    try {
+      state.update({ phase: "done", result: await run(values) });
+    } catch (problem) {
+      // only a request with an invalid field is worth correcting; otherwise the form may be out of date
+      state.update({ phase: problem.status === 400 ? "form" : "done", problem });
+    }
+    dispatchEvent(new Event("changed"));
   };
-  updateText();
-  confirmButton.textContent = button;
-  run = action;
-  dialog.showModal();
+  const template = () => html`<form @submit=${submit} data-phase=${state.phase}>
+    <h2 id="dialog-title">${title}</h2>
+    <div class="stack" ?hidden=${state.phase !== "form"}>
+      ${form()}
+      <label>Reason <input name="reason" required pattern=".*\\S.*" maxlength=${MAX_REASON} autocomplete="off" /></label>
+    </div>
+    <div class="stack" role="status">
+      ${state.phase === "running" ? html`<p>Running… It continues if you close this dialog.</p>${state.progress}` : state.result}
+      ${state.problem ? failure(state.problem) : nothing}
+    </div>
+    <div class="bar end">
+      <button type="button" @click=${() => element.close()}>${state.phase === "form" ? "Cancel" : "Close"}</button>
+      ${state.phase === "form" ? html`<button class="primary" ?disabled=${!isReady()}>${label}</button>` : nothing}
+    </div>
+  </form>`;
+  state.update = (change) => {
+    Object.assign(state, change);
+    if (current === state) {
+      render(template(), element);
+    }
+  };
+  current = state;
+  render(nothing, element); // discards the input of the previous dialog
+  state.update();
+  element.showModal();
+  return state;
 }
 
-export function actions(refresh) {
-  const part = (alias) => "v1/clusters/" + encodeURIComponent(alias);
-  return {
-    publish: (cluster) =>
-      openDialog({
-        title: "Publish a master for " + cluster.alias,
-        text: (values) =>
-          "The master of " + cluster.alias + " changes in every store from " + cluster.master + " to " + (values.master?.trim() || "the server entered below") + ". No database is changed: the new master must already be writable. The request is rejected if the master is no longer " + cluster.master + ".",
-        fields: [
-          { name: "master", label: "New master", placeholder: "host:port", required: true },
-          { name: "reason", label: "Reason, for the history" },
-        ],
-        button: "Publish",
-        action: async (values) => {
-          await send("PUT", part(cluster.alias) + "/master", { master: values.master.trim(), expected: cluster.master, reason: values.reason });
-          refresh();
-        },
-      }),
-    servers: async (cluster) => {
-      let content = [];
-      let text = "";
-      try {
-        const topology = await send("GET", part(cluster.alias) + "/topology");
-        content = [servers(topology)];
-        text = topology.message + (topology.blank ? ". The keys are empty until a master is published." : "");
-      } catch (e) {
-        text = e.message;
+function failure({ status, message, body }) {
+  return html`<p id="dialog-error">${mark("critical")} ${message}${status ? "" : "; the change may or may not have been made"}</p>
+    ${body.blockers?.length > 1 ? blockers(body.blockers) : nothing} ${body.timeline ? html`${outcome(body)}${timeline(body.timeline)}` : nothing}`;
+}
+
+const done = (text) => html`<p>${mark("ok")} ${text}</p>`;
+
+// What a change has done to automatic failover, from the response of a write.
+function readinessAfter({ cluster }) {
+  const readiness = cluster?.readiness;
+  if (!readiness?.automatic) {
+    return nothing;
+  }
+  return readiness.ready
+    ? html`<p>Automatic failover is ready.</p>${readiness.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`
+    : html`<p>${mark("warning")} Automatic failover is blocked by:</p>${blockers(readiness.blockers)}`;
+}
+
+// kind: "switchover" or "failover". The dialog repeats the dry run whenever the operator changes an option.
+export function reparent(topology, kind) {
+  const path = clusterPath(topology.alias);
+  const isFailover = kind === "failover";
+  const ignorable = new Map(); // the blockers that a dry run has reported, by name; one that is ignored is no longer reported
+  const ignored = new Set();
+  let candidate;
+  let plan = null;
+  let problem = null;
+  let isChecking = false;
+
+  // a failover ignores all of its ignorable blockers, or none
+  const options = () => (ignored.size === 0 ? {} : isFailover ? { force: true } : { ignore: [...ignored] });
+
+  // The options are disabled meanwhile, because a node runs one dry run at a time for a token and cluster.
+  async function dryRun() {
+    [plan, problem, isChecking] = [null, null, true];
+    dialog.update();
+    try {
+      plan = await send("POST", path + "/" + kind, { candidate, dryRun: true, ...options() });
+      // the dialog has a checkbox in place of the command's option
+      plan.blockers.forEach((blocker) => (blocker.message = blocker.message.replace(/; to proceed anyway, add --.*/, "")));
+      plan.blockers.filter((blocker) => blocker.ignorable).forEach((blocker) => ignorable.set(blocker.name, blocker));
+    } catch (e) {
+      problem = e;
+    }
+    isChecking = false;
+    dialog.update();
+  }
+
+  function choose({ target }) {
+    candidate = target.value || undefined;
+    ignorable.clear();
+    ignored.clear();
+    dryRun();
+  }
+
+  function ignoreOption(names, label) {
+    const toggle = ({ target }) => {
+      names.forEach((name) => (target.checked ? ignored.add(name) : ignored.delete(name)));
+      dryRun();
+    };
+    return html`<label class="check"><input type="checkbox" ?disabled=${isChecking} @change=${toggle} /> <span>${label}</span></label>`;
+  }
+
+  function ignoreOptions() {
+    const names = [...ignorable.keys()];
+    if (isFailover) {
+      return names.length ? ignoreOption(names, "Force the failover despite " + names.join(", ")) : nothing;
+    }
+    return names.map((name) => ignoreOption([name], "Ignore " + name));
+  }
+
+  function planned() {
+    if (!plan) {
+      return problem ? html`<p>${mark("critical")} The dry run failed: ${problem.message}</p>` : html`<p>Running a dry run…</p>`;
+    } else if (plan.blockers.length) {
+      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(plan.blockers)}`;
+    }
+    const overridden = [...ignored].map((name) => ignorable.get(name));
+    return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> is promoted in place of <code>${plan.from}</code>.</p>
+      ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
+      ${plan.lostTransactions > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(plan.lostTransactions, "transaction")}.</p>` : nothing}
+      <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes pause briefly, and the other servers are repointed."}</p>`;
+  }
+
+  async function showProgress(previousId) {
+    while (dialog.phase === "running") {
+      const running = (await send("GET", path + "/topology").catch(() => null))?.lastOperation;
+      if (running && running.id > previousId) {
+        dialog.update({ progress: timeline(running.timeline) });
       }
-      openDialog({ title: "Servers of " + cluster.alias, text, content, button: "Close", action: async () => {} });
+      await new Promise((resolve) => setTimeout(resolve, PROGRESS_MS));
+    }
+  }
+
+  const dialog = open({
+    title: (isFailover ? "Failover of " : "Switchover of ") + topology.alias,
+    label: "Start " + kind,
+    form: () => html`<label>Candidate
+        <select name="candidate" ?disabled=${isChecking} @change=${choose}>
+          <option value="">The best one</option>
+          ${topology.servers.filter((server) => server.server !== topology.master).map((server) => html`<option>${server.server}</option>`)}
+        </select>
+      </label>
+      <div id="plan" class="stack" role="status">${planned()}</div>
+      ${ignoreOptions()}`,
+    isReady: () => plan?.blockers.length === 0,
+    run: async ({ reason }) => {
+      showProgress(topology.lastOperation?.id ?? 0);
+      // the candidate of the dry run, so that the operator gets what the dialog has shown
+      const result = await send("POST", path + "/" + kind, { candidate: plan.to, reason, ...options() }, reason);
+      return html`${done(html`<code>${result.to}</code> is the master of ${topology.alias}.`)} ${outcome(result)}
+      ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)} ${timeline(result.timeline)}`;
     },
-    // A switchover or failover, confirmed after a dry run. If candidate is undefined, the leader chooses one.
-    reparent: async (topology, kind, candidate) => {
-      const path = part(topology.alias) + "/" + kind;
-      const isFailover = kind === "failover";
-      let plan;
-      try {
-        plan = await send("POST", path, { candidate, dryRun: true });
-      } catch (e) {
-        plan = { blockers: [{ message: e.message }] };
-      }
-      const blockers = plan.blockers.map((blocker) => blocker.message + (blocker.command ? "; run " + blocker.command : "") + (blocker.name ? " (" + blocker.name + ")" : ""));
-      const loss = plan.lostTransactions > 0 ? "At least " + plan.lostTransactions + " transactions exist only on the old master, and will be lost. " : "As of the last probe, " + plan.to + " has all transactions of the old master. ";
-      openDialog({
-        title: (isFailover ? "Failover of " : "Switchover of ") + topology.alias,
-        text: blockers.length
-          ? (blockers.length > 1 ? "Blockers: " : "Blocker: ") + blockers.join("; ")
-          : isFailover
-            ? plan.to + " is promoted in place of " + topology.master + ". " + loss + "Make sure that " + topology.master + " is down or fenced: applications that still reach it would cause a split brain."
-            : topology.master + " is demoted, " + plan.to + " is promoted, and the other servers are repointed to it. Writes pause briefly; no transaction is lost.",
-        button: blockers.length ? "Close" : isFailover ? "Start failover" : "Start switchover",
-        action: async () => {
-          if (!blockers.length) {
-            await send("POST", path, { candidate: plan.to });
-            refresh();
-          }
-        },
-      });
+  });
+  dryRun();
+}
+
+export function abort(alias) {
+  open({
+    title: "Abort the operation of " + alias,
+    label: "Abort",
+    form: () => html`<p>A switchover that has not published its candidate is rolled back. Otherwise, the servers stay as they are, and the cluster may have no writable master.</p>`,
+    run: async ({ reason }) => {
+      const result = await send("POST", clusterPath(alias) + "/abort", undefined, reason);
+      return html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
+        ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`;
     },
-    submit: (cluster) =>
-      openDialog({
-        title: "Submit " + cluster.alias,
-        text: "The keys of " + cluster.alias + " are written to every store again, with a new revision. The master stays " + cluster.master + ".",
-        button: "Submit",
-        action: async () => {
-          await send("POST", part(cluster.alias) + "/submit");
-          refresh();
-        },
-      }),
-    submitAll: (count) =>
-      openDialog({
-        title: "Submit all clusters",
-        text: "The keys of all " + count + " clusters are written to every store again, with new revisions. No master changes.",
-        button: "Submit all",
-        action: async () => {
-          await send("POST", "v1/submit");
-          refresh();
-        },
-      }),
-    lead: (id) =>
-      openDialog({
-        title: "Make " + id + " the leader",
-        text: "Leadership is transferred to " + id + ". Writes wait for a moment; delivery to stores continues.",
-        button: "Transfer",
-        action: async () => {
-          await send("POST", "v1/leader", { to: id });
-          refresh();
-        },
-      }),
-    token: (changed) =>
-      openDialog({
-        title: "Token",
-        text: token.get()
-          ? "The token is kept until you close this tab. Leave the field empty to remove it."
-          : "Enter a token from heliograph token create. It is kept until you close this tab, and sent to this node only.",
-        fields: [{ name: "token", label: "Token", type: "password" }],
-        button: "Save",
-        action: async (values) => {
-          token.set(values.token.trim());
-          changed();
-        },
-      }),
-  };
+  });
+}
+
+export function acknowledge(alias) {
+  open({
+    title: "Acknowledge the failover of " + alias,
+    label: "Acknowledge",
+    form: () => html`<p>The cooldown ends, so that another automatic failover can follow at once.</p>`,
+    run: async ({ reason }) => html`${done("The cooldown has ended.")} ${readinessAfter(await send("POST", clusterPath(alias) + "/acknowledge", undefined, reason))}`,
+  });
+}
+
+const durationField = html`<label>Duration, from 1m to 30d <input name="for" value="1h" required autocomplete="off" /></label>`;
+const pausePath = (alias) => (alias ? clusterPath(alias) : "v1") + "/pause";
+const maintenancePath = (alias, server) => clusterPath(alias) + "/maintenance/" + encodeURIComponent(server);
+
+// alias is null for all clusters, here and in resume and submit.
+export function pause(alias) {
+  open({
+    title: "Pause " + (alias ?? "all clusters"),
+    label: "Pause",
+    form: () => html`<p>A dead master is not failed over automatically until the pause ends. Monitoring and publishing continue.</p>${durationField}`,
+    run: async (values) => {
+      const result = await send("PUT", pausePath(alias), { for: values.for }, values.reason);
+      return done(html`Paused ${until((result.cluster?.monitoring ?? result).pausedUntil)}.`);
+    },
+  });
+}
+
+export function resume(alias) {
+  open({
+    title: "Resume " + (alias ?? "all clusters"),
+    label: "Resume",
+    form: () => html`<p>The pause ends. If a master is dead, an automatic failover can start at once. ${alias ? "" : "Pauses of single clusters stay."}</p>`,
+    run: async ({ reason }) => {
+      const result = await send("DELETE", pausePath(alias), undefined, reason);
+      return result.cluster?.monitoring.pausedUntil
+        ? html`<p>${mark("warning")} ${alias} is still paused, because all clusters are. Resume them in the overview.</p>`
+        : html`${done("The pause has ended.")} ${readinessAfter(result)}`;
+    },
+  });
+}
+
+export function beginMaintenance(alias, server) {
+  open({
+    title: "Maintenance of " + server,
+    label: "Begin maintenance",
+    form: () => html`<p>The server is not promoted, and a master in maintenance is not failed over. Read the outcome before you stop the server.</p>${durationField}`,
+    run: async (values) => html`${done(server + " is in maintenance.")} ${readinessAfter(await send("PUT", maintenancePath(alias, server), values, values.reason))}`,
+  });
+}
+
+export function endMaintenance(alias, server) {
+  open({
+    title: "End the maintenance of " + server,
+    label: "End maintenance",
+    form: () => html`<p>The server counts for automatic failover again.</p>`,
+    run: async ({ reason }) => html`${done("The maintenance has ended.")} ${readinessAfter(await send("DELETE", maintenancePath(alias, server), undefined, reason))}`,
+  });
+}
+
+export function publish({ alias, master }) {
+  open({
+    title: "Publish a master for " + alias,
+    label: "Publish",
+    form: () => html`<p>Every store gets the new master in place of <code>${master}</code>. No database is changed: the server must already be writable.</p>
+      <label>New master <input name="master" placeholder="host:port" required autocomplete="off" spellcheck="false" /></label>`,
+    run: async (values) => {
+      const result = await send("PUT", clusterPath(alias) + "/master", { master: values.master.trim(), expected: master, reason: values.reason }, values.reason);
+      return html`${done(values.master + " is published.")} ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`;
+    },
+  });
+}
+
+export function submit(alias) {
+  open({
+    title: "Submit " + (alias ?? "all clusters"),
+    label: "Submit",
+    form: () => html`<p>The keys are written to every store again, with a new revision. No master changes.</p>`,
+    run: ({ reason }) => send("POST", (alias ? clusterPath(alias) : "v1") + "/submit", undefined, reason).then(() => done("Submitted.")),
+  });
+}
+
+export function transferLeadership(id) {
+  open({
+    title: "Make " + id + " the leader",
+    label: "Transfer",
+    form: () => html`<p>Changes wait for a moment; delivery to the stores continues.</p>`,
+    run: async ({ reason }) => done((await send("POST", "v1/leader", { to: id }, reason)).leader + " is the leader."),
+  });
 }

@@ -1,237 +1,191 @@
-// Loads all data, and reloads it after every event and every few seconds.
+// Chooses the view from the URL's fragment, loads its data, and reloads it after every event and every few seconds.
 
-import { actions } from "./actions.js";
-import { listen, send, takeTokenFromLink, token } from "./api.js";
-import { centres, drift, el, grid, KINDS, shown, timeline, tree, worstFirst } from "./views.js";
+import { clusterPath, listen, send, takeTokenFromLink, token } from "./api.js";
+import { clusterView, drawArrows, RECENT_CHANGES } from "./cluster.js";
+import { html, nothing, render } from "./lit-html.js";
+import { empty, mark, time } from "./parts.js";
+import { HISTORY_LIMIT, historyView, nodesView, overviewView, signIn } from "./views.js";
 
 const POLL_MS = 5000;
-const EVENT_DELAY_MS = 150; // events often come in groups
+const EVENT_DELAY_MS = 150; // events and keystrokes come in groups
 const MIN_INTERVAL_MS = 1000;
 const MIN_RECONNECT_MS = 1000;
 const MAX_RECONNECT_MS = 30000;
-// An unknown token is retried once a minute, because it may be created later. The node blocks an address after ten failed
-// logins in a minute.
-const REJECTED_TOKEN_MS = 60000;
-// Each tree costs a request to every node.
-const MAX_TREES = 6;
-const byId = (id) => document.getElementById(id);
-const act = actions(() => refreshSoon());
-const drawn = new Map();
-let last = null;
+
+let route;
+let frame = null; // the last status and overview, for the header
+let data = null; // of the current route
+let problem = null; // why the last load failed
+let loadedAt = null;
+let loading = null; // the route whose data is being loaded
+let isStale = false; // something has changed since that load began
+let startedAt = 0;
 let timer = 0;
-let running = false;
-let again = false;
 let stream = null;
 let isLive = false;
-let startedAt = 0;
 let reconnectMs = MIN_RECONNECT_MS;
-let rejectedToken = null;
+
+const get = (path, query) => send("GET", query ? path + "?" + new URLSearchParams(query) : path);
+// A rejected token is not sent again, because the node blocks an address after ten failed logins in a minute.
+const needsSignIn = () => problem?.status === 401 || problem?.status === 403;
+
+// Returns the title, the query of /v1/overview, a function that loads other data, and the view.
+function parseRoute() {
+  const url = new URL(location.hash.slice(1).replace(/^\/*/, "/"), location.origin);
+  const search = url.searchParams.get("search") ?? "";
+  const cluster = url.searchParams.get("cluster") ?? "";
+  const alias = new URLSearchParams("alias=" + (/^\/clusters\/([^/&]+)$/.exec(url.pathname)?.[1] ?? "").replaceAll("+", "%2B")).get("alias");
+  if (alias) {
+    return { title: alias, query: { cluster: alias }, load: () => loadCluster(alias), view: clusterView };
+  }
+  switch (url.pathname) {
+    case "/":
+      return { title: "Overview", query: { search }, view: (all) => overviewView(all, search, onSearch) };
+    case "/history":
+      return { title: "History", load: async () => ({ history: await get("v1/history", { cluster, limit: HISTORY_LIMIT }) }), view: (all) => historyView(all, cluster) };
+    case "/nodes":
+      return { title: "Nodes", view: nodesView };
+    default:
+      return { title: "Not found", view: () => notFound("This page has no view " + url.pathname) };
+  }
+}
+
+async function loadCluster(alias) {
+  const [cluster, history] = await Promise.all([get(clusterPath(alias)), get("v1/history", { cluster: alias, limit: RECENT_CHANGES })]);
+  return { cluster, history, topology: cluster.monitoring && (await get(clusterPath(alias) + "/topology")) };
+}
+
+const notFound = (text) => html`<h1>Not found</h1>${empty(text, html`<a href="#/">Go to the overview</a>`)}`;
+
+function content() {
+  if (needsSignIn()) {
+    return signIn(token.get() || problem.status === 403 ? problem.message : "", useToken);
+  } else if (problem?.status === 404) {
+    return notFound(problem.message);
+  }
+  const warning = problem && html`<section id="problem" class="banner critical" role="alert">
+    <p class="title">${mark("critical")} ${data ? "This page is out of date" : "No data"}</p>
+    <p>${problem.message}. The page keeps trying; every other node serves it, too.</p>
+  </section>`;
+  return html`${warning ?? nothing} ${data ? route.view(data) : html`<h1 class="soft">${problem ? route.title : "Loading…"}</h1>`}`;
+}
 
 function draw() {
-  const { nodes, clusters, pending, history, status } = last;
-  const first = nodes.find((node) => node.reachable);
-  byId("group").textContent = first ? shown(first.group) : "";
-  byId("version").textContent = first ? "Version " + shown(first.version) : "";
-  const { severity, text, advice } = status.headline;
-  headline({ kind: KINDS[severity], text, todo: [advice, status.others && "Also: " + status.others, ...(status.pauses ?? [])] });
-  ifChanged("centres", nodes, () => byId("centres").replaceChildren(...centres(nodes, act)));
-  ifChanged("grid", [nodes, clusters, pending, history], drawGrid);
-  ifChanged("history", history, () => byId("history").replaceChildren(...timeline(history)));
-  ifChanged("drift", nodes, () => byId("drift").replaceChildren(...drift(nodes)));
-}
-
-function headline({ kind, text, todo = [] }) {
-  const lines = todo.filter((line) => line).map((line) => el("span", { class: "todo" }, line));
-  const sentence = el("span", {}, text, ...lines);
-  byId("headline").dataset.kind = kind;
-  if (byId("headline").textContent !== sentence.textContent) {
-    byId("headline").replaceChildren(sentence);
-    document.title = "Heliograph: " + shown(text);
-  }
-}
-
-// Redraws a part only when its data changed, and restores the keyboard focus.
-function ifChanged(part, data, drawPart) {
-  const now = JSON.stringify(data);
-  if (drawn.get(part) !== now) {
-    drawn.set(part, now);
-    const focused = document.activeElement?.dataset?.key;
-    drawPart();
-    if (focused) {
-      document.querySelector(`[data-key="${CSS.escape(focused)}"]`)?.focus();
-    }
-  }
-}
-
-function drawGrid() {
-  const { nodes, clusters, pending, history } = last;
-  const rows = grid(clusters, nodes, pending, byId("filter").value, act, history);
-  const table = byId("grid");
-  table.tHead.replaceChildren(rows.head);
-  table.tBodies[0].replaceChildren(...rows.body);
-  byId("clusters-count").textContent = clusters.length === rows.total ? String(clusters.length) : rows.total + " of " + clusters.length;
-  byId("grid-more").hidden = rows.left === 0;
-  byId("grid-more").textContent = rows.left + " more. Clusters with problems come first; use the filter to find others.";
-}
-
-// The replication trees of the monitored clusters, the most severe condition first.
-async function drawTrees() {
-  const monitored = worstFirst(last.clusters.filter((cluster) => cluster.condition), byId("filter").value);
-  const trees = await Promise.all(
-    monitored.slice(0, MAX_TREES).map(async (cluster) => {
-      try {
-        return { ...(await send("GET", "v1/clusters/" + encodeURIComponent(cluster.alias) + "/topology")), alias: cluster.alias };
-      } catch (e) {
-        return null; // it is in the table below
-      }
-    })
+  const node = frame?.status.nodes.find((each) => each.reachable);
+  const headline = frame?.status.headline;
+  const tab = (href, title, badge = nothing) => html`<a href=${href} aria-current=${route.title === title && !route.query?.cluster ? "page" : nothing}>${title} ${badge}</a>`;
+  document.title = [headline?.severity !== "ok" && headline?.text, needsSignIn() ? "Sign in" : route.title, "Heliograph"].filter(Boolean).join(" · ");
+  render(
+    html`<header>
+        <a class="brand" href="#/"><img src="ui/icon.svg" alt="" width="24" height="24" /> Heliograph <span class="soft">${node?.group}</span></a>
+        ${frame ? html`<nav>${tab("#/", "Overview", headline.severity === "ok" ? nothing : mark(headline.severity))} ${tab("#/history", "History")} ${tab("#/nodes", "Nodes")}</nav>` : nothing}
+        ${frame && token.get() ? html`<p class="soft account">${frame.overview.caller} <button type="button" class="small" @click=${() => useToken("")}>Sign out</button></p>` : nothing}
+      </header>
+      <main tabindex="-1">${content()}</main>
+      <footer class="soft">
+        ${frame ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
+        <a href="v1/openapi.yaml">API</a>
+      </footer>`,
+    document.getElementById("page")
   );
-  const known = trees.filter((topology) => topology);
-  const hint = last.clusters.length
-    ? monitored.length > MAX_TREES
-      ? monitored.length - MAX_TREES + " more monitored clusters are below. Those with problems come first; use the filter to find others."
-      : ""
-    : "No clusters yet. Register the first one: heliograph cluster add orders db1:3306";
-  byId("trees-more").hidden = !hint;
-  byId("trees-more").textContent = hint;
-  // ages change all the time
-  const data = JSON.stringify(known, (name, value) => (name === "ageMillis" || name === "sinceMillis" ? undefined : value));
-  ifChanged("trees", data, () => byId("trees").replaceChildren(...known.map((topology) => tree(topology.alias, topology, act))));
+  drawArrows();
 }
 
-function banner(text) {
-  byId("banner").hidden = !text;
-  byId("banner").textContent = shown(text);
-}
-
-function forget() {
-  last = null;
-  drawn.clear();
-  for (const id of ["group", "clusters-count", "version"]) {
-    byId(id).textContent = "";
-  }
-  for (const id of ["centres", "history", "drift", "trees"]) {
-    byId(id).replaceChildren();
-  }
-  byId("grid").tHead.replaceChildren();
-  byId("grid").tBodies[0].replaceChildren();
-}
-
+// A load for an earlier route or token is left to finish, and its result is dropped.
 async function refresh() {
-  if (running) {
-    again = true;
+  if (loading === route) {
+    isStale = true;
+    return;
+  } else if (needsSignIn()) {
     return;
   }
-  const current = token.get();
-  if (rejectedToken !== null && rejectedToken === current && Date.now() - startedAt < REJECTED_TOKEN_MS) {
-    return;
-  }
-  running = true;
-  startedAt = Date.now();
+  const mine = (loading = route);
+  [isStale, startedAt] = [false, Date.now()];
+  let result = null;
+  let failure = null;
   try {
-    if (!last) {
-      // check the token with one request first: four failed logins at once would soon block this address
-      await send("GET", "v1/node");
+    if (!frame) {
+      await get("v1/node"); // one request checks the token: several failed logins at once would soon block this address
     }
-    const [status, clusters, pending, history] = await Promise.all([
-      send("GET", "v1/status"),
-      send("GET", "v1/clusters"),
-      send("GET", "v1/pending"),
-      send("GET", "v1/history"),
-    ]);
-    if (current !== token.get()) {
-      again = true;
-      return;
-    }
-    rejectedToken = null;
-    last = { status, nodes: status.nodes, clusters, pending, history };
-    banner("");
-    draw();
-    await drawTrees();
-    if (!stream) {
-      follow();
-    }
+    const [status, overview, more] = await Promise.all([get("v1/status"), get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
+    result = { status, overview, ...more };
   } catch (e) {
-    if (current === token.get()) {
-      rejectedToken = e.status === 401 && current ? current : null;
-      failed(e);
-    } else {
-      again = true;
-    }
-  } finally {
-    running = false;
-    showLive();
-    if (again) {
-      again = false;
-      refreshSoon();
-    }
+    failure = e;
   }
-}
-
-function failed(e) {
-  if (e.status === 401 || e.status === 403) {
-    forget();
-    headline({ kind: "late", text: "Authentication required" });
-    banner(e.status === 401 && !token.get() ? "This node requires a token. Press Token… to enter one." : e.message);
-  } else {
-    headline({ kind: "bad", text: last ? "This page is outdated: the node does not respond" : "No data: the node does not respond" });
-    banner(e.message + (last ? "; the data below may be outdated" : ""));
+  if (mine !== route) {
+    return;
+  }
+  [loading, problem] = [null, failure];
+  if (result) {
+    [data, frame, loadedAt] = [result, result, new Date().toISOString()];
+    follow();
+  } else if (needsSignIn()) {
+    [data, frame] = [null, null];
+  }
+  draw();
+  if (isStale) {
+    refreshSoon();
   }
 }
 
 function refreshSoon() {
-  clearTimeout(timer);
-  timer = setTimeout(refresh, Math.max(EVENT_DELAY_MS, startedAt + MIN_INTERVAL_MS - Date.now()));
+  // not postponed by further events, which never end in a large fleet
+  timer ||= setTimeout(() => ((timer = 0), refresh()), Math.max(EVENT_DELAY_MS, startedAt + MIN_INTERVAL_MS - Date.now()));
 }
 
+// Opens the event stream, unless it is open or waiting to reconnect. Without it, the page still polls.
 async function follow() {
-  const mine = new AbortController();
-  stream = mine;
-  try {
-    await listen((type) => {
-      isLive = true;
-      reconnectMs = MIN_RECONNECT_MS;
-      showLive();
-      if (type !== "hello") {
-        refreshSoon();
-      }
-    }, mine.signal);
-  } catch (e) {
-    // reconnects below; until then, the page polls
-  }
-  mine.abort();
-  if (stream !== mine) {
+  if (stream) {
     return;
   }
-  isLive = false;
-  showLive();
-  setTimeout(() => {
-    if (stream === mine) {
-      stream = null;
+  const mine = (stream = new AbortController());
+  await listen((isEvent) => {
+    [isLive, reconnectMs] = [true, MIN_RECONNECT_MS];
+    if (isEvent) {
+      refreshSoon();
     }
-  }, reconnectMs * (0.5 + Math.random()));
-  reconnectMs = Math.min(MAX_RECONNECT_MS, reconnectMs * 2);
-}
-
-function showLive() {
-  byId("live").textContent = (isLive ? "● live" : "○ polling every " + POLL_MS / 1000 + " s") + (last ? ", " + new Date().toLocaleTimeString() : "");
-}
-
-function tokenChanged() {
-  if (stream) {
-    stream.abort();
-    stream = null;
+  }, mine.signal).catch(() => {});
+  mine.abort();
+  if (stream === mine) {
+    isLive = false;
+    setTimeout(() => stream === mine && (stream = null), reconnectMs * (0.5 + Math.random()));
+    reconnectMs = Math.min(MAX_RECONNECT_MS, reconnectMs * 2);
   }
-  isLive = false;
-  rejectedToken = null;
-  forget();
+}
+
+function navigate() {
+  [route, data] = [parseRoute(), null];
+  problem = needsSignIn() ? problem : null;
+  draw();
   refresh();
 }
 
-byId("filter").addEventListener("input", () => last && (drawGrid(), drawTrees()));
-byId("submit-all").addEventListener("click", () => act.submitAll(last ? last.clusters.length : 0));
-byId("sign").addEventListener("click", () => act.token(tokenChanged));
-addEventListener("hashchange", () => takeTokenFromLink() && tokenChanged());
-takeTokenFromLink();
+// Keeps the rows until the new ones arrive, so that the search field keeps the focus.
+function onSearch(text) {
+  history.replaceState(null, "", text ? "#/?" + new URLSearchParams({ search: text }) : "#/");
+  route = parseRoute();
+  startedAt = 0;
+  refreshSoon();
+}
+
+function useToken(value) {
+  token.set(value);
+  stream?.abort();
+  [stream, isLive, frame, problem] = [null, false, null, null];
+  navigate();
+}
+
+addEventListener("hashchange", () => {
+  if (takeTokenFromLink()) {
+    useToken(token.get());
+  } else {
+    navigate();
+    scrollTo(0, 0);
+    document.querySelector("main").focus({ preventScroll: true });
+  }
+});
+addEventListener("changed", refresh);
+addEventListener("resize", drawArrows);
 setInterval(refresh, POLL_MS);
-refresh();
+takeTokenFromLink();
+navigate();

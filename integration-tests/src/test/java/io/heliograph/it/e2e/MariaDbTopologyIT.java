@@ -11,7 +11,6 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.SharedGroup;
-import io.heliograph.it.servers.Browser;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
@@ -442,31 +441,5 @@ class MariaDbTopologyIT {
         assertThat(removed.exitCode()).as(removed.toString()).isZero();
         assertThat(topology().path("servers").findValuesAsText("server"))
                 .containsExactlyInAnyOrder(address(1), address(2));
-    }
-
-    @Test
-    void when_the_page_is_opened_then_it_shows_the_servers_and_the_condition() throws Exception {
-        try (Browser browser = new Browser()) {
-            browser.open(group.awaitLeader().httpUri() + "/");
-            String open = "document.querySelector('[data-cluster=orders] button')";
-            await("the cluster").atMost(SOON).until(() -> browser.run("return " + open + " !== null")
-                    .asBoolean());
-            browser.run(open + ".click()");
-            await("the servers")
-                    .atMost(SOON)
-                    .until(() -> browser.text().contains("replicates from " + address(1))
-                            && browser.text().contains("dc1, dc2, dc3"));
-            assertThat(browser.text())
-                    .contains(address(1) + " (master)", "writable", "read-only", "the master is published");
-            Path directory = Files.createDirectories(Path.of("target", "page"));
-            Files.write(directory.resolve("servers.png"), browser.screenshot());
-            browser.run("document.getElementById('dialog-yes').click()");
-
-            server(1).stop();
-            await("the condition").atMost(SOON).until(() -> browser.text().contains("dead-master"));
-            await("empty keys").atMost(SOON).until(() -> browser.text().contains("keys are empty"));
-            Files.write(directory.resolve("condition.png"), browser.screenshot());
-            assertThat(browser.consoleMessages()).isEmpty();
-        }
     }
 }

@@ -115,6 +115,26 @@ public final class Browser implements AutoCloseable {
         return inSession("POST", "/execute/sync", Map.of("script", script, "args", List.of(arguments)));
     }
 
+    /** Clicks an element as a user would; throws if there is none, or if another element covers it. */
+    public void click(String xpath) {
+        inSession("POST", element(xpath) + "/click", Map.of());
+    }
+
+    /** Replaces the text of an input by typing. */
+    public void type(String xpath, String text) {
+        String element = element(xpath);
+        inSession("POST", element + "/clear", Map.of());
+        inSession("POST", element + "/value", Map.of("text", text));
+    }
+
+    private String element(String xpath) {
+        return "/element/"
+                + inSession("POST", "/element", Map.of("using", "xpath", "value", xpath))
+                        .elements()
+                        .next()
+                        .asText();
+    }
+
     /** The visible text of the page. */
     public String text() {
         return run("return document.body.innerText").asText();

@@ -467,9 +467,7 @@ public final class Doctor {
                 optionFiles.put(server, OptionFile.of(status, source, isLossless, isPromotable, runsEvents));
                 checkSettings(server, status, isPromotable);
                 // the preflight checks report only that such a server does not replicate
-                GtidSet errant = status.executed()
-                        .subtract(source.executed())
-                        .subtract(status.executed().of(source.id()));
+                GtidSet errant = status.errantComparedTo(source);
                 if (connections.statuses().containsKey(master)
                         && !server.equals(master)
                         && !status.isReplicating()

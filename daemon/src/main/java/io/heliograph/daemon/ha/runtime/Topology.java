@@ -214,20 +214,23 @@ public final class Topology implements AutoCloseable {
     }
 
     /**
-     * The candidates for promotion, evaluated on the merged probe results of these nodes.
+     * The merged probe results of these nodes, by server.
      *
      * @param reports one for each node
      */
-    public static Candidates candidates(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
+    public static Map<HostPort, ProbeResult> merge(
+            RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
         List<Map<HostPort, ProbeResult>> some =
                 reports.stream().filter(report -> !report.isEmpty()).toList();
         List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
-        return Candidates.of(
-                cluster,
-                ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
-                        .map(ClusterView::withAliases)
-                        .orElse(Map.of()),
-                System.currentTimeMillis());
+        return ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
+                .map(ClusterView::withAliases)
+                .orElse(Map.of());
+    }
+
+    /** The candidates for promotion, evaluated on the result of {@link #merge}. */
+    public static Candidates candidates(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
+        return Candidates.of(cluster, merge(cluster, reports), System.currentTimeMillis());
     }
 
     @Override

@@ -1,6 +1,9 @@
 package io.heliograph.daemon.http.server;
 
 import io.heliograph.daemon.auth.Caller;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -8,12 +11,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The logger {@code io.heliograph.audit}: one line for each request to change state, rejected ones included, and for
- * each rejected login. The values are also key-value pairs of the log event. Bodies, queries and headers are left out
- * because they can hold secrets.
+ * each rejected login. The values are also key-value pairs of the log event. Bodies, queries and headers other than
+ * {@value #REASON} are left out because they can hold secrets.
  */
 public final class AuditLog {
 
     private static final Logger LOG = LoggerFactory.getLogger("io.heliograph.audit");
+    /** Why the operator makes a change, percent-encoded. */
+    private static final String REASON = "Heliograph-Reason";
+
     private static final int MAX_LENGTH = 300;
 
     private AuditLog() {}
@@ -27,7 +33,8 @@ public final class AuditLog {
         String name = caller == null ? Caller.ANONYMOUS : printable(caller.name());
         String authentication = caller == null ? "refused" : printable(caller.method());
         String path = printable(request.getHttpURI().getPath());
-        LOG.atInfo()
+        String reason = reason(request);
+        (reason.isEmpty() ? LOG.atInfo() : LOG.atInfo().addKeyValue("reason", reason))
                 .addKeyValue("method", method)
                 .addKeyValue("path", path)
                 .addKeyValue("caller", name)
@@ -36,7 +43,25 @@ public final class AuditLog {
                 .addKeyValue("status", status)
                 .addKeyValue("outcome", outcome.word())
                 .addKeyValue("revision", outcome.revision())
-                .log("{} {} by {} ({}) from {}: {} {}", method, path, name, authentication, address, status, outcome);
+                .log(
+                        "{} {} by {} ({}) from {}: {} {}{}",
+                        method,
+                        path,
+                        name,
+                        authentication,
+                        address,
+                        status,
+                        outcome,
+                        reason.isEmpty() ? "" : "; reason: " + reason);
+    }
+
+    private static String reason(Request request) {
+        String encoded = Objects.requireNonNullElse(request.getHeaders().get(REASON), "");
+        try {
+            return printable(URLDecoder.decode(encoded.replace("+", "%2B"), StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException e) {
+            return printable(encoded); // as typed, with a literal percent sign
+        }
     }
 
     /** Logs a change requested by a signal. The kernel does not tell who sent it. */

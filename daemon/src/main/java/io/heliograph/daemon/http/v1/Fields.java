@@ -65,6 +65,15 @@ final class Fields {
         return reason;
     }
 
+    /** The query parameter {@code limit}: the number of items in a response, from 0 to 1,000. */
+    static int limit(ApiRequest request, int fallback) {
+        String text = request.query("limit").orElse(String.valueOf(fallback));
+        if (!text.matches("[0-9]{1,3}|1000")) {
+            throw HttpProblem.badRequest("the parameter limit should be a number from 0 to 1000, not '" + text + "'");
+        }
+        return Integer.parseInt(text);
+    }
+
     /** 0 if the field is absent. */
     static long generation(ObjectNode body) {
         JsonNode value = body.path("generation");

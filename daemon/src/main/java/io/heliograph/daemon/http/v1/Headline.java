@@ -7,9 +7,12 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Problems.Subject;
+import io.heliograph.fsm.RegisteredCluster;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -17,6 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -64,7 +68,16 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * @param isAutomatic whether automatic failover is on, even if paused or suspended
      * @param status empty if it is not monitored
      */
-    record Cluster(String alias, boolean isBlank, boolean isAutomatic, Optional<ClusterStatus> status) {}
+    record Cluster(String alias, boolean isBlank, boolean isAutomatic, Optional<ClusterStatus> status) {
+
+        static Cluster of(RegisteredCluster cluster, LocalNode node, Topology topology) {
+            return new Cluster(
+                    cluster.alias(),
+                    node.state().isBlank(cluster),
+                    cluster.policy().isEnabled(),
+                    topology.status(cluster.alias()));
+        }
+    }
 
     /** Kinds of problems; of the same severity, the first is the worst. */
     private enum Kind {
@@ -166,6 +179,25 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                                 problem.kind.one + ": " + problem.reason,
                                 problem.command),
                         (worst, other) -> worst));
+    }
+
+    static Severity severityOf(Cluster cluster) {
+        return worst(problems -> add(cluster, problems));
+    }
+
+    /** Includes the problems of the node's stores. */
+    static Severity severityOfNode(JsonNode node) {
+        return worst(problems -> add(node, problems));
+    }
+
+    static Severity severityOfStore(JsonNode store) {
+        return worst(problems -> add("", store, problems));
+    }
+
+    private static Severity worst(Consumer<List<Problem>> finder) {
+        List<Problem> problems = new ArrayList<>();
+        finder.accept(problems);
+        return problems.stream().min(WORST_FIRST).map(Problem::severity).orElse(Severity.OK);
     }
 
     private static Statement healthy(int nodes, List<Cluster> clusters) {

@@ -36,7 +36,9 @@ public final class HistoryApi {
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/history", request -> {
             node.checkCaughtUp();
-            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.ok(list(times)));
+            int limit = Fields.limit(request, 1_000);
+            String alias = request.query("cluster").orElse("");
+            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.ok(list(times, alias, limit)));
         });
     }
 
@@ -51,10 +53,12 @@ public final class HistoryApi {
         return stores;
     }
 
-    private JsonNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times) {
+    /** @param alias empty for all clusters */
+    private JsonNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times, String alias, int limit) {
         List<MasterChange> newestFirst = new ArrayList<>(node.state().history().all());
         Collections.reverse(newestFirst);
-        return Json.list(newestFirst, change -> {
+        newestFirst.removeIf(change -> !alias.isEmpty() && !change.alias().equals(alias));
+        return Json.list(newestFirst.stream().limit(limit).toList(), change -> {
             long revision = change.revision().value();
             ObjectNode entry = Json.object()
                     .put("cluster", change.alias())

@@ -12,6 +12,7 @@ import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * {@code GET /v1/pending}: the write sets that are not delivered yet, for each store of each member. At most
@@ -31,8 +32,12 @@ public final class PendingApi {
     }
 
     public void addTo(Router router) {
-        router.addAsync(
-                "GET", "/v1/pending", request -> query.broadcast("", TIMEOUT).thenApply(PendingApi::list));
+        router.addAsync("GET", "/v1/pending", request -> all().thenApply(list -> ApiResponse.ok(list)));
+    }
+
+    /** The response's body. */
+    CompletableFuture<ArrayNode> all() {
+        return query.broadcast("", TIMEOUT).thenApply(PendingApi::list);
     }
 
     private ObjectNode ownPending() {
@@ -52,12 +57,12 @@ public final class PendingApi {
         return body;
     }
 
-    private static ApiResponse list(Map<GroupMember, Optional<ObjectNode>> pending) {
+    private static ArrayNode list(Map<GroupMember, Optional<ObjectNode>> pending) {
         ArrayNode list = Json.array();
         pending.forEach((member, answer) -> {
             ObjectNode node = list.addObject().put("id", member.id()).put("reachable", answer.isPresent());
             answer.ifPresent(node::setAll);
         });
-        return ApiResponse.ok(list);
+        return list;
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -17,6 +18,11 @@ import java.util.Map;
 public final class StaticFiles {
 
     private static final String WEB = "/io/heliograph/daemon/web/";
+
+    /** In the WebJar; its version is that of {@code pom.xml}. */
+    private static final String LIT_HTML = "/META-INF/resources/webjars/lit-html/3.3.2/lit-html.js";
+
+    private static final String SCRIPT = "text/javascript; charset=UTF-8";
 
     /** Only this node's own scripts, styles and images, and no frames. */
     private static final Map<String, String> PAGE_HEADERS = Map.of(
@@ -31,9 +37,10 @@ public final class StaticFiles {
         add(router, "/v1/openapi.yaml", "openapi.yaml", "application/yaml; charset=UTF-8", Map.of());
         add(router, "/", WEB + "page.html", "text/html; charset=UTF-8", PAGE_HEADERS);
         add(router, "/ui/page.css", WEB + "page.css", "text/css; charset=UTF-8", PAGE_HEADERS);
-        for (String script : new String[] {"page.js", "api.js", "views.js", "actions.js"}) {
-            add(router, "/ui/" + script, WEB + script, "text/javascript; charset=UTF-8", PAGE_HEADERS);
+        for (String script : List.of("page.js", "api.js", "parts.js", "views.js", "cluster.js", "actions.js")) {
+            add(router, "/ui/" + script, WEB + script, SCRIPT, PAGE_HEADERS);
         }
+        add(router, "/ui/lit-html.js", LIT_HTML, SCRIPT, PAGE_HEADERS);
         add(router, "/ui/icon.svg", WEB + "icon.svg", "image/svg+xml", PAGE_HEADERS);
     }
 

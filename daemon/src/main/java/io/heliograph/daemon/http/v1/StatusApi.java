@@ -61,11 +61,7 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
     private List<Headline.Cluster> clusters() {
         return node.caughtUp().getAsBoolean()
                 ? node.state().clusters().all().stream()
-                        .map(cluster -> new Headline.Cluster(
-                                cluster.alias(),
-                                node.state().isBlank(cluster),
-                                cluster.policy().isEnabled(),
-                                topology.status(cluster.alias())))
+                        .map(cluster -> Headline.Cluster.of(cluster, node, topology))
                         .toList()
                 : List.of();
     }

@@ -3,10 +3,12 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
@@ -19,6 +21,7 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.v1.OverviewApi.Verdict;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
@@ -35,6 +38,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by other tools. */
 public record TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
@@ -151,9 +155,10 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         String alias = request.path("alias");
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
+        // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
+        Map<HostPort, ProbeResult> own = Candidates.withErrantTransactions(cluster, topology.report(alias));
         return topology.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
-
             json.put("master", cluster.master().address().toString());
             new ClusterJson(node, topology).addState(cluster, json);
             ClusterJson.addOperation(cluster, json);
@@ -161,16 +166,88 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
             ArrayNode servers = json.putArray("servers");
-            Candidates candidates = Topology.candidates(cluster, byNode.values());
-
-            monitoring
-                    .servers()
-                    .forEach(server -> servers.add(describe(server, cluster, candidates, byNode)
-                            .put(
-                                    "dataCentre",
-                                    monitoring.placement().dataCentres().get(server))));
+            Map<HostPort, ProbeResult> merged = Topology.merge(cluster, byNode.values());
+            Candidates candidates = Candidates.of(cluster, merged, System.currentTimeMillis());
+            for (HostPort server : monitoring.servers()) {
+                ProbeResult probe = merged.getOrDefault(server, ProbeResult.NOT_PROBED);
+                GtidSet errant = errant(server, cluster, own);
+                ServerStatus status =
+                        own.getOrDefault(server, ProbeResult.NOT_PROBED).server();
+                servers.add(describe(server, cluster, candidates, byNode)
+                        .put("dataCentre", monitoring.placement().dataCentres().get(server))
+                        .put("source", Objects.toString(probe.source(), null))
+                        .put("receiving", probe.receiving())
+                        .put("version", status.settings().get("version"))
+                        .put(
+                                "position",
+                                probe.isReachable() ? probe.server().position().toString() : null)
+                        .put("semiSync", semiSync(status))
+                        .put("errantTransactions", errant.isEmpty() ? null : errant.toString())
+                        .set(
+                                "health",
+                                health(server, cluster, probe, candidates, errant)
+                                        .json()));
+            }
             return ApiResponse.ok(json);
         });
+    }
+
+    private static GtidSet errant(HostPort server, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
+        ProbeResult probe = probes.getOrDefault(server, ProbeResult.NOT_PROBED);
+        ProbeResult master = probes.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED);
+        if (server.equals(cluster.master().address())) {
+            return GtidSet.NONE;
+        }
+        // during a reparent, the new master's last probe can predate the old master's last transactions
+        return probe.source() == null
+                        && master.writable()
+                        && !cluster.isReparenting()
+                        && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                ? probe.server().errantComparedTo(master.server())
+                : probe.errant();
+    }
+
+    /** Null if the variables are unknown. */
+    private static @Nullable String semiSync(ServerStatus status) {
+        if (!status.settings().containsKey("version")) {
+            return null;
+        } else if (status.isSemiSyncMaster()) {
+            return "waits for " + status.requiredAcks() + (status.requiredAcks() == 1 ? " ACK" : " ACKs");
+        }
+        return status.isSemiSyncReplica() && !status.sources().isEmpty() ? "sends ACKs" : "off";
+    }
+
+    private static Verdict health(
+            HostPort server, RegisteredCluster cluster, ProbeResult probe, Candidates candidates, GtidSet errant) {
+        boolean isMaster = server.equals(cluster.master().address());
+        Condition condition = errant.isEmpty()
+                ? candidates.get(server).map(Candidate::condition).orElse(Condition.NONE)
+                : Condition.ERRANT_TRANSACTIONS;
+        if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
+            return new Verdict(null, probe.isReachable() ? "in maintenance" : "in maintenance, unreachable");
+        } else if (probe.isAlias()) {
+            return new Verdict(null, "second address");
+        }
+        Severity fault = isMaster ? Severity.CRITICAL : Severity.WARNING;
+        return switch (probe.state()) {
+            case NOT_PROBED -> new Verdict(null, "not probed");
+            case UNREACHABLE -> new Verdict(fault, "unreachable");
+            case FAILED -> new Verdict(Severity.WARNING, "probe failed");
+            case REACHABLE -> {
+                if (isMaster) {
+                    yield !probe.writable()
+                            ? new Verdict(fault, "read-only")
+                            : probe.server().blockedWrites() == null
+                                    ? new Verdict(Severity.OK, "writable")
+                                    : new Verdict(fault, "writes blocked");
+                } else if (probe.writable()) {
+                    yield new Verdict(probe.source() == null ? Severity.CRITICAL : Severity.WARNING, "writable");
+                } else if (condition != Condition.NONE) {
+                    yield new Verdict(condition.severity(), condition.text());
+                }
+                yield probe.receiving() ? new Verdict(Severity.OK, "replicating") : new Verdict(fault, "not receiving");
+            }
+        };
     }
 
     private static ObjectNode describe(

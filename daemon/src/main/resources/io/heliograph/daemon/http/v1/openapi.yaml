@@ -481,6 +481,9 @@ paths:
       operationId: getHistory
       summary: The latest changes of master, newest first, with the time of delivery to each store of each node
       x-role: read
+      parameters:
+        - { name: cluster, in: query, description: Only the changes of this alias., schema: { type: string } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0, maximum: 1000, default: 1000 } }
       responses:
         "200": { description: At most 1000., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/MasterChange" } } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -673,6 +676,18 @@ paths:
       x-role: read
       responses:
         "200": { description: "A stream that ends when the node stops.", content: { text/event-stream: { schema: { type: string } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/overview:
+    get:
+      operationId: getOverview
+      summary: One row for each cluster, problems first, with its health, failover readiness and delivery to every store
+      x-role: read
+      parameters:
+        - { name: search, in: query, description: "A part of the alias or of any server's address, in any case.", schema: { type: string } }
+        - { name: cluster, in: query, description: Only this alias; 404 if it is unknown., schema: { type: string } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 0, maximum: 1000, default: 100 } }
+      responses:
+        "200": { description: Waits up to three seconds for a member that does not respond., content: { application/json: { schema: { $ref: "#/components/schemas/Overview" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/pending:
     get:
@@ -937,6 +952,64 @@ components:
             additionalProperties: false
       required: [alias, master, ok, checks, servers]
       additionalProperties: false
+    Verdict:
+      type: object
+      properties:
+        severity: &verdictSeverity { description: Null for a state that is neither good nor bad., enum: [ok, warning, critical, null] }
+        state: { description: A few words for display., type: string }
+      required: [severity, state]
+      additionalProperties: false
+    Overview:
+      type: object
+      properties:
+        total: { description: Number of clusters that have a master., type: integer }
+        matching: { description: "Number of those that match the query, before the limit.", type: integer }
+        caller: { description: The name of the token or certificate; null without authentication., type: [string, "null"] }
+        denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
+        pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
+        nodes:
+          description: The worst problem of each member and store, as in /v1/status.
+          type: array
+          items: { type: object, properties: { id: { type: string }, severity: { $ref: "#/components/schemas/Severity" }, stores: { type: object, additionalProperties: { $ref: "#/components/schemas/Severity" } } }, required: [id, severity, stores], additionalProperties: false }
+        clusters:
+          type: array
+          items:
+            type: object
+            properties:
+              alias: { type: string }
+              master: { $ref: "#/components/schemas/HostPort" }
+              denied: { description: Why the caller may not change this cluster; null if it may., type: [string, "null"] }
+              replicas: { description: Number of monitored replicas; null for an unmonitored cluster., type: [integer, "null"] }
+              lagSeconds: { description: The highest replication lag that this node knows., type: [integer, "null"] }
+              health: { $ref: "#/components/schemas/Verdict" }
+              failover: { description: Readiness for an automatic failover., $ref: "#/components/schemas/Verdict" }
+              delivery:
+                description: For each member, the state of its worst store, and of each. A member that does not respond has no stores.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    node: { type: string }
+                    severity: *verdictSeverity
+                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, unknown] }
+                    stores:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name: { type: string }
+                          severity: *verdictSeverity
+                          state: *deliveryState
+                          staleMaster: { description: "The earlier master that the store still names, if the history tells.", type: [string, "null"] }
+                          error: { type: string }
+                        required: [name, severity, state, staleMaster, error]
+                        additionalProperties: false
+                  required: [node, severity, state, stores]
+                  additionalProperties: false
+            required: [alias, master, denied, replicas, lagSeconds, health, failover, delivery]
+            additionalProperties: false
+      required: [total, matching, caller, denied, pausedUntil, nodes, clusters]
+      additionalProperties: false
     Topology:
       type: object
       properties:
@@ -962,8 +1035,15 @@ components:
               blocker: { type: string, description: Why it cannot; empty if it can. }
               known: { type: boolean, description: "Whether it is recorded as a replica of the master, so that its promotion by another tool is accepted." }
               lagSeconds: { type: [integer, "null"] }
+              health: { $ref: "#/components/schemas/Verdict" }
+              source: { description: The server that it replicates from., type: [string, "null"] }
+              receiving: { description: Whether replication from its source is running., type: boolean }
+              position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
+              version: { description: "Like the next two fields, from the responding node's own probe; null for PostgreSQL, and if that probe failed.", type: [string, "null"] }
+              semiSync: { description: "Its semi-sync setting, such as: waits for 1 ACK, sends ACKs, off.", type: [string, "null"] }
+              errantTransactions: { description: A GTID set; null if none are known., type: [string, "null"] }
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
-            required: [server, dataCentre, eligible, blocker, known, lagSeconds, probes]
+            required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
       required: [master, condition, severity, since, message, command, proposal, blank, monitoring, readiness, servers]
       additionalProperties: false

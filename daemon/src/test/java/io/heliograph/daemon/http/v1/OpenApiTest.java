@@ -152,7 +152,15 @@ class OpenApiTest {
             call(node, "POST", "/v1/tokens", "{'name':'ci','role':'write','clusters':['a*'],'expiresIn':'1d'}", 200);
             trio.dc3.log.close();
             for (String path : List.of(
-                    "nodes", "clusters", "kv", "kv?store=internal", "history", "members", "pending", "tokens")) {
+                    "nodes",
+                    "clusters",
+                    "kv",
+                    "kv?store=internal",
+                    "history",
+                    "members",
+                    "pending",
+                    "overview",
+                    "tokens")) {
                 assertThat(get(node, "/v1/" + path)).as(path).isNotEmpty();
             }
             for (String path : List.of(
@@ -233,6 +241,7 @@ class OpenApiTest {
             get(node, orders);
             call(node, "POST", orders + "/failover", "{}", 200);
             assertThat(get(node, "/v1/history")).hasSize(2);
+            assertThat(get(node, "/v1/overview").path("clusters")).hasSize(1);
             call(node, "PATCH", orders, "{'monitor':false}", 200);
         }
     }

@@ -1,0 +1,286 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.auth.Caller;
+import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code GET /v1/overview}: one row for each cluster, problems first, with every verdict that the web page shows. The node searches,
+ * sorts and limits the rows, so that the response stays small however many clusters there are.
+ */
+public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, Topology topology) {
+
+    private static final int DEFAULT_ROWS = 100;
+
+    private static final Comparator<Row> PROBLEMS_FIRST = Comparator.comparing(Row::severity)
+            .thenComparing(Row::delivery)
+            .reversed()
+            .thenComparing(row -> row.cluster().alias());
+
+    /** @param delivery the worst verdict of any store */
+    private record Row(RegisteredCluster cluster, Severity severity, Severity delivery) {}
+
+    /** The schema {@code Verdict}. The severity is null for a state that is neither good nor bad. */
+    record Verdict(@Nullable Severity severity, String state) {
+
+        static final Verdict CURRENT = new Verdict(Severity.OK, "current");
+        static final Verdict UNKNOWN = new Verdict(Severity.WARNING, "unknown");
+
+        ObjectNode json() {
+            return Json.object()
+                    .put("severity", severity == null ? null : severity.text())
+                    .put("state", state);
+        }
+
+        Severity rank() {
+            return severity == null ? Severity.OK : severity;
+        }
+    }
+
+    /**
+     * One store of a member.
+     *
+     * @param status the schema {@code Store}
+     * @param pending the revision that the store holds, by head key, for the write sets that it lacks
+     * @param isComplete whether {@code pending} has all of them
+     */
+    private record Store(JsonNode status, Severity severity, Map<String, Long> pending, boolean isComplete) {
+
+        Verdict verdict(RegisteredCluster cluster) {
+            if (status.path("lastError").asText().equals(StoreStatus.BLANKED)) {
+                return new Verdict(severity, "blanked");
+            }
+            if (!pending.containsKey(cluster.head())) {
+                return isComplete ? Verdict.CURRENT : Verdict.UNKNOWN;
+            }
+            String state = status.path("state").asText();
+            return new Verdict(
+                    severity == Severity.OK ? Severity.WARNING : severity, state.equals("up") ? "pending" : state);
+        }
+    }
+
+    /** @param status an item of {@code GET /v1/nodes} */
+    private record Member(JsonNode status, List<Store> stores) {
+
+        static Member of(JsonNode status, ArrayNode pendingOfAll) {
+            JsonNode own = pendingOfAll
+                    .valueStream()
+                    .filter(each -> each.path("id").equals(status.path("id")))
+                    .findFirst()
+                    .orElseGet(Json::object);
+            return new Member(
+                    status,
+                    status.path("stores")
+                            .valueStream()
+                            .map(store -> {
+                                JsonNode name = store.path("name");
+                                JsonNode heads = own.path("stores").path(name.asText());
+                                Map<String, Long> pending = new HashMap<>();
+                                heads.forEach(head -> pending.put(
+                                        head.path("head").asText(),
+                                        head.path("delivered").asLong()));
+                                boolean isComplete = heads.isArray()
+                                        && own.path("truncated").valueStream().noneMatch(name::equals);
+                                return new Store(store, Headline.severityOfStore(store), pending, isComplete);
+                            })
+                            .toList());
+        }
+
+        /** The verdict of the member's worst store. */
+        Verdict verdict(RegisteredCluster cluster) {
+            return stores.stream()
+                    .map(store -> verdict(cluster, store))
+                    .max(Comparator.comparing(Verdict::rank))
+                    .orElse(Verdict.UNKNOWN);
+        }
+
+        /** A store lacks nothing that its node has not applied yet, so that an empty backlog alone proves nothing. */
+        Verdict verdict(RegisteredCluster cluster, Store store) {
+            long epoch = status.path("epoch").asLong();
+            boolean isBehind = cluster.revision().epoch() == epoch
+                    ? cluster.revision().index() > status.path("lastApplied").asLong()
+                    : cluster.revision().epoch() > epoch;
+            return isBehind ? new Verdict(Severity.WARNING, "not applied") : store.verdict(cluster);
+        }
+    }
+
+    public void addTo(Router router) {
+        router.addAsync("GET", "/v1/overview", request -> {
+            request.checkQueryNames(Set.of("search", "cluster", "limit"));
+            int limit = Fields.limit(request, DEFAULT_ROWS);
+            node.checkCaughtUp();
+            // in this order: a write set that a node had applied, and then no longer had pending, was delivered
+            return nodes.all().thenCompose(statuses -> pending.all().thenApplyAsync(backlogs -> {
+                List<Member> members = statuses.valueStream()
+                        .map(status -> Member.of(status, backlogs))
+                        .toList();
+                return ApiResponse.ok(overview(request, members, limit));
+            }));
+        });
+    }
+
+    private ObjectNode overview(ApiRequest request, List<Member> members, int limit) {
+        Collection<RegisteredCluster> all = node.state().clusters().all();
+        String search = request.query("search").orElse("").strip().toLowerCase(Locale.ROOT);
+        List<Row> rows = request.query("cluster")
+                .map(alias -> Stream.of(node.cluster(alias)))
+                .orElseGet(all::stream)
+                .filter(cluster -> search.isEmpty() || matches(cluster, search))
+                .map(cluster -> new Row(
+                        cluster,
+                        Headline.severityOf(Headline.Cluster.of(cluster, node, topology)),
+                        members.stream()
+                                .map(member -> member.verdict(cluster).rank())
+                                .max(Comparator.naturalOrder())
+                                .orElse(Severity.OK)))
+                .sorted(PROBLEMS_FIRST)
+                .toList();
+        Caller caller = request.caller();
+        ObjectNode json = Json.object()
+                .put("total", all.size())
+                .put("matching", rows.size())
+                .put("caller", caller.nameInHistory().isEmpty() ? null : caller.name())
+                .put("denied", denial(caller, null))
+                .put("pausedUntil", ClusterJson.deadline(node.state().pausedUntil()));
+        ArrayNode severities = json.putArray("nodes");
+        for (Member member : members) {
+            ObjectNode stores = severities
+                    .addObject()
+                    .put("id", member.status().path("id").asText())
+                    .put("severity", Headline.severityOfNode(member.status()).text())
+                    .putObject("stores");
+            member.stores()
+                    .forEach(store -> stores.put(
+                            store.status().path("name").asText(),
+                            store.severity().text()));
+        }
+        Map<String, Map<HostPort, Integer>> lags = topology.lags();
+        return json.set(
+                "clusters", Json.list(rows.stream().limit(limit).toList(), row -> json(row, members, lags, caller)));
+    }
+
+    private static boolean matches(RegisteredCluster cluster, String search) {
+        Stream<HostPort> servers = Stream.concat(
+                Stream.of(cluster.master().address()),
+                cluster.monitoring().stream().flatMap(monitoring -> monitoring.servers().stream()));
+        return Stream.concat(Stream.of(cluster.alias()), servers.map(HostPort::toString))
+                .anyMatch(name -> name.toLowerCase(Locale.ROOT).contains(search));
+    }
+
+    /**
+     * Why the caller may not change a cluster; null if it may.
+     *
+     * @param alias null for a change of the whole group
+     */
+    private static @Nullable String denial(Caller caller, @Nullable String alias) {
+        if (!caller.role().includes(Role.WRITE)) {
+            return caller.name() + " has the role " + caller.role().word() + "; changes need the role write";
+        }
+        return (alias == null ? caller.clusters().isEmpty() : caller.mayChange(alias))
+                ? null
+                : caller.name() + " may change only " + String.join(", ", caller.clusters());
+    }
+
+    private ObjectNode json(Row row, List<Member> members, Map<String, Map<HostPort, Integer>> lags, Caller caller) {
+        RegisteredCluster cluster = row.cluster();
+        HostPort master = cluster.master().address();
+        Monitoring monitoring = cluster.monitoringOrNull();
+        ClusterStatus status = topology.status(cluster.alias()).orElse(null);
+        ObjectNode json = Json.object()
+                .put("alias", cluster.alias())
+                .put("master", master.toString())
+                .put("denied", denial(caller, cluster.alias()))
+                .put(
+                        "replicas",
+                        monitoring == null
+                                ? null
+                                : Long.valueOf(monitoring.servers().stream()
+                                        .filter(server -> !server.equals(master))
+                                        .count()))
+                .put(
+                        "lagSeconds",
+                        lags.getOrDefault(cluster.alias(), Map.of()).values().stream()
+                                .filter(seconds -> seconds >= 0)
+                                .max(Comparator.naturalOrder())
+                                .orElse(null));
+        json.set("health", health(row, status).json());
+        json.set("failover", failover(cluster, status).json());
+        ArrayNode delivery = json.putArray("delivery");
+        for (Member member : members) {
+            ArrayNode stores = Json.array();
+            member.stores()
+                    .forEach(store -> stores.add(member.verdict(cluster, store)
+                            .json()
+                            .put("name", store.status().path("name").asText())
+                            .put(
+                                    "staleMaster",
+                                    staleMaster(cluster, store.pending().getOrDefault(cluster.head(), 0L)))
+                            .put("error", store.status().path("lastError").asText())));
+            delivery.add(member.verdict(cluster)
+                    .json()
+                    .put("node", member.status().path("id").asText())
+                    .set("stores", stores));
+        }
+        return json;
+    }
+
+    private Verdict health(Row row, @Nullable ClusterStatus status) {
+        if (status != null && status.condition() != Condition.NONE) {
+            return new Verdict(row.severity(), status.condition().text());
+        } else if (row.severity() != Severity.OK) {
+            return new Verdict(row.severity(), node.state().isBlank(row.cluster()) ? "keys are empty" : "unknown");
+        }
+        return status == null ? new Verdict(null, "not monitored") : new Verdict(Severity.OK, "healthy");
+    }
+
+    private static Verdict failover(RegisteredCluster cluster, @Nullable ClusterStatus status) {
+        Readiness readiness = status == null ? null : status.readiness();
+        if (!cluster.policy().isEnabled()) {
+            return new Verdict(null, "off");
+        } else if (readiness instanceof Readiness.Blocked blocked) {
+            return new Verdict(
+                    Severity.WARNING,
+                    "blocked: " + blocked.blockers().get(0).kind().text());
+        }
+        return readiness == null ? Verdict.UNKNOWN : new Verdict(Severity.OK, "ready");
+    }
+
+    /** The master that a store names while it holds this older revision; null if the history does not tell. */
+    private @Nullable String staleMaster(RegisteredCluster cluster, long revision) {
+        return revision == 0
+                ? null
+                : node.state().history().all().stream()
+                        .filter(change -> change.alias().equals(cluster.alias())
+                                && change.revision().value() > revision)
+                        .findFirst()
+                        .map(MasterChange::from)
+                        .map(HostPort::toString)
+                        .orElse(null);
+    }
+}

@@ -1,0 +1,181 @@
+// The view of one cluster: its condition, readiness, replication topology, published keys and history.
+
+import * as actions from "./actions.js";
+import { html, nothing, render, svg } from "./lit-html.js";
+import { blockers, button, change, command, deniedNote, duration, empty, mark, outcome, table, time, timeline, until, verdict } from "./parts.js";
+
+export const RECENT_CHANGES = 3;
+
+// The master is in tier 0, and each replica one tier below its source.
+function tierOf(server, topology, path = []) {
+  if (server.server === topology.master) {
+    return 0;
+  }
+  const source = topology.servers.find((each) => each.server === server.source && !path.includes(each));
+  return source ? tierOf(source, topology, [...path, server]) + 1 : 1;
+}
+
+function serverCard(server, topology, denied) {
+  const isMaster = server.server === topology.master;
+  const maintenance = topology.monitoring.maintenance.find((each) => each.server === server.server);
+  const facts = [
+    ["Source", server.source && html`<code>${server.source}</code>`],
+    ["Version", server.version && html`<span title=${server.version}>${server.version.match(/^[\d.]*(-MariaDB)?/)[0]}</span>`],
+    [topology.monitoring.kind === "mysql" ? "GTID" : "WAL", server.position && html`<code>${server.position}</code>`],
+    ["Lag", !isMaster && server.lagSeconds !== null && duration(server.lagSeconds * 1000)],
+    ["Semi-sync", server.semiSync],
+    ["Errant", server.errantTransactions ? html`<code class="warning">${server.errantTransactions}</code>` : !isMaster && server.version && "none"],
+    ["Maintenance", maintenance && html`${until(maintenance.until)} ${maintenance.reason}`],
+    // a fault is explained once, above the diagram
+    ["Blocker", server.health.severity === "ok" && server.blocker],
+  ];
+  return html`<article class="card server ${isMaster ? "leading" : ""}" data-server=${server.server} data-source=${server.source ?? nothing} data-receiving=${server.receiving}>
+    <h4><code>${server.server}</code></h4>
+    <p><strong>${isMaster ? "Master" : "Replica"}</strong> ${verdict(server.health)}</p>
+    <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>
+    ${maintenance
+      ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
+      : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
+  </article>`;
+}
+
+function diagram(topology, denied) {
+  const tierCount = Math.max(...topology.servers.map((server) => tierOf(server, topology))) + 1;
+  const dataCentres = [...new Set(topology.servers.map((server) => server.dataCentre))].sort();
+  const tier = (dataCentre, number) => topology.servers.filter((server) => server.dataCentre === dataCentre && tierOf(server, topology) === number);
+  return html`<div class="diagram" .style=${"--tiers: " + tierCount}>
+    ${dataCentres.map(
+      (name) => html`<div class="data-centre">
+        <h3>${name ?? "Data centre not declared"}</h3>
+        ${Array.from({ length: tierCount }, (none, number) => html`<div class="tier">${tier(name, number).map((server) => serverCard(server, topology, denied))}</div>`)}
+      </div>`
+    )}
+    <svg aria-hidden="true"></svg>
+  </div>`;
+}
+
+// Draws an arrow from each source to its replica. Call it after the browser has the cards, and when the window is resized.
+export function drawArrows() {
+  const canvas = document.querySelector(".diagram svg");
+  if (!canvas) {
+    return;
+  }
+  const origin = canvas.getBoundingClientRect();
+  const cards = [...document.querySelectorAll(".diagram .server")];
+  const centre = (box) => box.left + box.width / 2 - origin.left;
+  const arrows = cards.map((card) => {
+    const from = cards.find((each) => each.dataset.server === card.dataset.source)?.getBoundingClientRect();
+    const to = card.getBoundingClientRect();
+    if (!from || from.bottom > to.top) {
+      return nothing;
+    }
+    const top = to.top - origin.top;
+    const line = `M${centre(from)},${from.bottom - origin.top} V${top - 20} H${centre(to)} V${top - 2}`;
+    return svg`<path class=${card.dataset.receiving === "true" ? "receiving" : "stopped"} d=${line} /><path d="M${centre(to) - 5},${top - 9} l5,7 l5,-7" />`;
+  });
+  render(arrows, canvas);
+}
+
+function probes(topology) {
+  const nodes = [...new Set(topology.servers.flatMap((server) => Object.keys(server.probes)))];
+  const cell = (probe) => html`<td>
+    ${probe ? (probe.state === "reachable" ? (probe.writable ? "writable" : "read-only") : probe.state.replace("_", " ")) : "not probed"}
+    ${probe ? html`<span class="soft">for ${duration(Math.round(probe.sinceMillis / 1000) * 1000)}</span><p class="soft">${probe.note}</p>` : nothing}
+  </td>`;
+  const rows = topology.servers.map((server) => html`<tr><th scope="row"><code>${server.server}</code></th>${nodes.map((node) => cell(server.probes[node]))}</tr>`);
+  return html`<details><summary>What each node sees</summary>${table("Probes", ["Server", ...nodes], rows)}</details>`;
+}
+
+function readiness(row, { alias, monitoring, readiness, message }) {
+  const { pausedUntil, cooldownUntil } = monitoring;
+  const would = readiness?.automatic ? "It would" : "If it were on, it would";
+  const isBlockedBy = (name) => readiness?.blockers?.some((blocker) => blocker.name === name);
+  // the condition can quote the blocker
+  const withoutRepetition = (blocker) => (message.includes(blocker.message) ? { name: blocker.name, message: "see above" } : blocker);
+  return html`<section id="readiness" class="card">
+    <div class="bar">
+      <h2>Automatic failover ${verdict(row.failover)}</h2>
+      ${cooldownUntil ? button("Acknowledge…", row.denied, () => actions.acknowledge(alias), "small") : nothing}
+      ${pausedUntil ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
+    </div>
+    ${pausedUntil && !isBlockedBy("paused") ? html`<p>Paused ${until(pausedUntil)}.</p>` : nothing}
+    ${cooldownUntil && !isBlockedBy("cooldown") ? html`<p>In cooldown ${until(cooldownUntil)}.</p>` : nothing}
+    ${!readiness
+      ? html`<p>This node has no assessment.</p>`
+      : readiness.ready
+        ? html`<p>
+              ${would} promote <code>${readiness.candidate}</code>${readiness.reason ? ": " + readiness.reason : ""}. Worst-case data loss:
+              ${readiness.worstCaseLossMillis ? duration(readiness.worstCaseLossMillis) : "none"}.
+            </p>
+            ${readiness.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`
+        : html`${readiness.automatic ? nothing : html`<p>If it were on, it would be blocked by:</p>`}${blockers(readiness.blockers.map(withoutRepetition))}`}
+  </section>`;
+}
+
+// A switchover or failover that the history does not show: one that is running, or that ended without a new master.
+function operation({ alias, lastOperation: last }, denied) {
+  const isRunning = last && last.phase !== "done";
+  const has = (type) => last?.timeline.some((step) => step.type === type);
+  if (!isRunning && (!has("aborted") || has("published"))) {
+    return nothing;
+  }
+  return html`<section id="operation" class="card">
+    <div class="bar">
+      <h2>${isRunning ? "Running" : "Aborted"} ${last.kind}${isRunning ? ": " + last.phase : ""}</h2>
+      ${isRunning ? button("Abort…", denied, () => actions.abort(alias), "small") : nothing}
+    </div>
+    <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
+    ${outcome(last)} ${timeline(last.timeline)}
+  </section>`;
+}
+
+function condition(cluster, topology) {
+  const source = topology ?? cluster;
+  if (!source.blank && (source.condition ?? "none") === "none") {
+    return nothing;
+  }
+  return html`<section id="condition" class="banner ${source.severity}" role="status">
+    ${source.condition && source.condition !== "none" ? html`<p>${source.message}</p>${command(source.command)}<p class="soft">Since ${time(source.since)}</p>` : nothing}
+    ${source.blank ? html`<p>The keys are empty until a master is published.</p>` : nothing}
+  </section>`;
+}
+
+function keys(cluster, row) {
+  const store = (node, each) => html`<tr data-store="${node.node}/${each.name}">
+    <td>${node.node}</td>
+    <td>${each.name}</td>
+    <td>
+      ${verdict(each)} ${each.staleMaster ? html`<p>still names <code>${each.staleMaster}</code></p>` : nothing}
+      ${each.error ? html`<p class="soft">${each.error}</p>` : nothing}
+    </td>
+  </tr>`;
+  const stores = row.delivery.flatMap((node) => (node.stores.length ? node.stores : [{ ...node, name: "–", error: "the node does not respond" }]).map((each) => store(node, each)));
+  const entries = cluster.entries.map((entry) => html`<tr><td><code>${entry.key}</code></td><td><code>${entry.value}</code></td></tr>`);
+  return html`<div class="bar">
+      <h2>Published keys</h2>
+      ${button("Publish another master…", row.denied, () => actions.publish(row), "small")} ${button("Submit…", row.denied, () => actions.submit(row.alias), "small")}
+    </div>
+    <div class="cards">${table("Keys", ["Key", "Value"], entries)} ${table("Stores", ["Node", "Store", "State"], stores)}</div>`;
+}
+
+export function clusterView({ overview, cluster, topology: servers, history }) {
+  const row = overview.clusters[0];
+  const topology = servers && { ...servers, alias: row.alias };
+  const canReparent = topology?.monitoring.kind === "mysql";
+  return html`<div class="bar">
+      <h1>${row.alias} ${verdict(row.health)}</h1>
+      ${canReparent ? html`${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}` : nothing}
+    </div>
+    ${deniedNote(row.denied)} ${condition(cluster, topology)}
+    ${topology
+      ? html`${operation(topology, row.denied)} ${canReparent ? readiness(row, topology) : nothing}
+          <h2>Replication</h2>
+          ${diagram(topology, row.denied)} ${probes(topology)}`
+      : empty("Not monitored", html`Heliograph only publishes the master, <code>${row.master}</code>. To see replication here, name the replicas:`, command(`heliograph cluster add ${row.alias} ${row.master} --discover`))}
+    ${keys(cluster, row)}
+    <div class="bar">
+      <h2>History</h2>
+      ${history.length === RECENT_CHANGES ? html`<a href="#/history?cluster=${encodeURIComponent(row.alias)}">All changes of ${row.alias}</a>` : nothing}
+    </div>
+    ${history.length ? html`<ol class="plain">${history.map(change)}</ol>` : html`<p class="soft">The master has not changed yet.</p>`}`;
+}

@@ -1,0 +1,120 @@
+// Formats and small templates that several views share. lit-html inserts every value as text, never as markup.
+
+import { html, nothing } from "./lit-html.js";
+
+// Each severity has its own shape, so that colour is not needed to tell them apart.
+const MARKS = { ok: "●", warning: "▲", critical: "■" };
+
+const clusterUrl = (alias) => "#/clusters/" + encodeURIComponent(alias);
+export const clusterLink = (alias) => html`<a href=${clusterUrl(alias)}>${alias}</a>`;
+
+export const plural = (count, noun) => count.toLocaleString("en") + " " + noun + (count === 1 ? "" : "s");
+
+// UTC, like the API's messages and the logs.
+export function time(value) {
+  return html`<time datetime=${value}>${new Date(value).toISOString().slice(0, 19).replace("T", " ")} UTC</time>`;
+}
+
+// The pause of a restored group ends in the year 9999.
+export const until = (value) => (value.startsWith("9999") ? "since the group was restored" : html`until ${time(value)}`);
+
+export function duration(millis) {
+  const seconds = millis / 1000;
+  if (seconds < 120) {
+    return (Number.isInteger(seconds) || seconds >= 10 ? Math.round(seconds) : seconds.toFixed(2)) + " s";
+  }
+  return seconds < 7200 ? Math.round(seconds / 60) + " min" : Math.round(seconds / 3600) + " h";
+}
+
+export function mark(severity) {
+  return html`<span class="mark ${severity ?? "neutral"}" role="img" aria-label=${severity ?? "note"}>${MARKS[severity] ?? "○"}</span>`;
+}
+
+export function verdict({ severity, state }) {
+  return html`<span class="verdict ${severity ?? "neutral"}">${mark(severity)} ${state}</span>`;
+}
+
+async function copy({ currentTarget: button }) {
+  const code = button.previousElementSibling;
+  getSelection().selectAllChildren(code);
+  // the clipboard API exists only with HTTPS and on loopback
+  const isCopied = await (navigator.clipboard?.writeText(code.textContent).then(() => true, () => false) ?? document.execCommand("copy"));
+  button.textContent = isCopied ? "Copied" : "Press Ctrl-C";
+  setTimeout(() => (button.textContent = "Copy"), 2000);
+}
+
+// The page has its own view of what "cluster show" prints.
+export function command(text) {
+  const alias = /^heliograph cluster show (\S+)$/.exec(text)?.[1];
+  if (alias) {
+    return location.hash === clusterUrl(alias) ? nothing : html`<a href=${clusterUrl(alias)}>Show ${alias}</a>`;
+  }
+  return text ? html`<span class="command"><code>${text}</code><button type="button" class="small" aria-live="polite" @click=${copy}>Copy</button></span>` : nothing;
+}
+
+// denied: why the caller may not press it; the view prints that once, with deniedNote.
+export function button(label, denied, onClick, style = "") {
+  return html`<button type="button" class=${style} ?disabled=${Boolean(denied)} title=${denied ?? nothing} @click=${onClick}>${label}</button>`;
+}
+
+export const deniedNote = (denied) => (denied ? html`<p class="soft denied">Actions are disabled: ${denied}.</p>` : nothing);
+
+export const empty = (title, ...lines) => html`<div class="card empty"><h2>${title}</h2>${lines.map((line) => html`<p>${line}</p>`)}</div>`;
+
+// Scrolls sideways on a phone, and so must be reachable with the keyboard.
+export function table(label, columns, rows) {
+  return html`<div class="scroll" role="group" aria-label=${label} tabindex="0">
+    <table>
+      <thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
+      <tbody>${rows}</tbody>
+    </table>
+  </div>`;
+}
+
+export function blockers(list) {
+  return html`<ul class="plain">
+    ${list.map((blocker) => html`<li><code>${blocker.name}</code>${blocker.message ? ": " + blocker.message : ""} ${command(blocker.command)}</li>`)}
+  </ul>`;
+}
+
+// Steps with their time since the first one, and since the one before. A step without a time comes last.
+export function timeline(steps) {
+  const timed = steps.filter((step) => step.time).sort((a, b) => Date.parse(a.time) - Date.parse(b.time));
+  const offset = (i) => Date.parse(timed[i].time) - Date.parse(timed[0].time);
+  const row = (step, since, gap) => html`<li><span class="number">${since}</span><span class="number soft">${gap}</span><strong>${step.type}</strong><span>${step.text}</span></li>`;
+  return html`<ol class="timeline">
+    ${timed.map((step, i) => row(step, duration(offset(i)), i ? "+" + duration(offset(i) - offset(i - 1)) : ""))}
+    ${steps.filter((step) => !step.time).map((step) => row(step, "", ""))}
+  </ol>`;
+}
+
+// The summary of a switchover or failover.
+export function outcome({ outageMillis, dataLoss }) {
+  return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for <strong>${duration(outageMillis)}</strong>.</p>` : nothing}
+  ${dataLoss ? html`<p>${mark("warning")} Data loss: ${dataLoss}</p>` : nothing}`;
+}
+
+// One step for each data centre: when its last store had the new master.
+function deliverySteps({ delivered, unreachable }) {
+  const steps = Object.entries(delivered).map(([node, stores]) => {
+    const missing = Object.keys(stores).filter((store) => !stores[store]);
+    const times = Object.values(stores);
+    if (missing.length) {
+      return { type: "undelivered", text: node + " has not written it to " + missing.join(", ") };
+    }
+    return times.includes("unknown")
+      ? { type: "delivered", text: node + " has the new master, since an unknown time" }
+      : { type: "delivered", text: node + " has the new master", time: new Date(Math.max(...times.map(Date.parse))).toISOString() };
+  });
+  return [...steps, ...unreachable.map((node) => ({ type: "unknown", text: node + " does not respond" }))];
+}
+
+// An item of GET /v1/history.
+export function change(item) {
+  const steps = item.timeline.length ? item.timeline : [{ time: item.time, type: "published", text: item.to }];
+  return html`<li class="card change">
+    <p><strong class="kind">${item.kind}</strong> ${clusterLink(item.cluster)}: <code>${item.from}</code> → <code>${item.to}</code></p>
+    <p class="soft">${time(item.time)}${item.by ? " · by " + item.by : ""}${item.reason && item.reason !== item.kind ? " · " + item.reason : ""}</p>
+    ${outcome(item)} ${timeline([...steps, ...deliverySteps(item)])}
+  </li>`;
+}

@@ -1,0 +1,126 @@
+package io.heliograph.daemon.http.v1;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.TestNode;
+import io.heliograph.daemon.http.Trio;
+import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code GET /v1/overview}. */
+class OverviewApiTest {
+
+    private static JsonNode rows(TestNode node, String query) {
+        return node.client.get("/v1/overview" + query).json().path("clusters");
+    }
+
+    /** Waits for one line for each row: the alias, and its state in each data centre. */
+    private static void awaitDelivery(TestNode node, String query, String... expected) {
+        await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(rows(node, query))
+                .extracting(row -> row.path("alias").asText() + ": "
+                        + String.join(
+                                ", ",
+                                row.path("delivery")
+                                        .valueStream()
+                                        .map(each -> each.path("state").asText())
+                                        .sorted()
+                                        .toList()))
+                .containsExactly(expected));
+    }
+
+    @Test
+    void when_a_store_lacks_a_master_then_that_cluster_comes_first_with_the_master_that_the_store_names()
+            throws Exception {
+        try (Trio trio = new Trio().open()) {
+            trio.setMaster("a", "db1:1");
+            trio.setMaster("b", "db2:1");
+            awaitDelivery(trio.dc1, "", "a: current, current, current", "b: current, current, current");
+
+            Trio.takeDown(trio.dc2);
+            trio.setMaster("b", "db3:1");
+            trio.setMaster("b", "db4:1");
+
+            awaitDelivery(trio.dc1, "", "b: current, current, down", "a: current, current, current");
+            assertThat(rows(trio.dc1, "?cluster=b").findValuesAsText("staleMaster"))
+                    .containsOnlyOnce("db2:1");
+        }
+    }
+
+    @Test
+    void when_a_node_does_not_respond_then_its_stores_are_not_shown_as_current() throws Exception {
+        try (Trio trio = new Trio().open()) {
+            trio.setMaster("a", "db1:1");
+            trio.dc3.log.becomeSilent();
+
+            awaitDelivery(trio.dc1, "", "a: current, current, unknown");
+        }
+    }
+
+    @Test
+    void when_a_node_has_not_applied_a_master_then_its_stores_are_not_shown_as_current() throws Exception {
+        try (Trio trio = new Trio().open()) {
+            trio.setMaster("a", "db1:1");
+            trio.dc1.state.setMaster("a", "db2:1");
+
+            awaitDelivery(trio.dc1, "", "a: current, not applied, not applied");
+        }
+    }
+
+    @Test
+    void when_a_store_lacks_more_than_it_can_list_then_no_cluster_is_shown_as_current() throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            Trio.takeDown(node);
+            node.delivery.open();
+            IntStream.range(0, 1_100).forEach(i -> node.state.setMaster("c" + i, "db" + i + ":1"));
+
+            List<String> states = IntStream.range(0, 10)
+                    .mapToObj(digit -> rows(node, "?limit=1000&search=c" + digit))
+                    .flatMap(JsonNode::valueStream)
+                    .map(row -> row.at("/delivery/0/state").asText())
+                    .toList();
+
+            assertThat(states).hasSize(1_100).contains("unknown").doesNotContain("current");
+        }
+    }
+
+    @Test
+    void when_there_are_ten_thousand_clusters_then_the_response_is_small_and_search_finds_a_replica() throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            IntStream.range(0, 10_000).forEach(i -> node.state.setMaster("c" + i, "db" + i + ":1"));
+            node.monitor("c7", Monitoring.Kind.MYSQL, List.of(new HostPort("db7", 1), new HostPort("spare", 1)));
+
+            Reply all = node.client.get("/v1/overview");
+
+            assertThat(all.json().path("total").asInt()).isEqualTo(10_000);
+            assertThat(all.json().path("clusters")).hasSize(100);
+            assertThat(all.body()).hasSizeLessThan(100_000);
+            assertThat(rows(node, "?search=SPAR")).singleElement().satisfies(row -> {
+                assertThat(row.path("alias").asText()).isEqualTo("c7");
+                assertThat(row.path("replicas").asInt()).isEqualTo(1);
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "overview?limit=1001, 400",
+        "overview?limit=-1, 400",
+        "overview?serach=a, 400",
+        "overview?cluster=nosuch, 404",
+        "history?limit=x, 400"
+    })
+    void when_the_query_is_invalid_then_it_is_rejected(String target, int status) throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            assertThat(node.client.get("/v1/" + target).status()).isEqualTo(status);
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Every action of the operator on call, in a real browser, against three nodes and three MariaDB servers. */
+class PageActionsIT extends ReparentFixture {
+
+    private static Page page;
+
+    @BeforeAll
+    static void startBrowser() {
+        page = new Page();
+    }
+
+    @AfterAll
+    static void stopBrowser() {
+        if (page != null) {
+            page.close();
+        }
+    }
+
+    @BeforeEach
+    void openCluster() throws SQLException {
+        databases.run(1, "create table notes (i serial)");
+        for (int replica : List.of(2, 3)) {
+            await().atMost(SOON)
+                    .until(() -> query(replica, "show tables like 'notes'").equals("notes"));
+        }
+        configure(Map.of("dataCentres", Map.of(address(1), "dc1", address(2), "dc2", address(3), "dc3")));
+        page.open(group.others(group.awaitLeader()).get(0), "#/clusters/orders");
+        page.awaitText(server(3), "replicating");
+    }
+
+    private void configure(Map<String, Object> settings) {
+        group.awaitLeader().patch("/v1/clusters/orders", settings).orThrow();
+    }
+
+    private void enableAutoFailover() {
+        configure(Map.of("autoFailover", true, "prefer", List.of(address(2))));
+        awaitReady(2);
+        page.awaitText("#readiness", "ready", "It would promote " + address(2));
+    }
+
+    private String server(int number) {
+        return "[data-server='" + address(number) + "']";
+    }
+
+    private void chooseCandidate(int number) {
+        page.awaitText("#plan", "The dry run");
+        page.browser().click("//option[. = '" + address(number) + "']");
+    }
+
+    @Test
+    void when_an_operator_pauses_starts_maintenance_and_switches_over_then_each_takes_effect() throws Exception {
+        enableAutoFailover();
+        page.awaitText(server(1), "Master", "writable", "MariaDB", "GTID 0-1", "waits for 1 ACK");
+        page.awaitText(server(2), "Source " + address(1), "Lag 0 s", "sends ACKs", "Errant none");
+        assertThat(page.count(".diagram path.receiving")).isEqualTo(2);
+
+        page.press("Pause…");
+        page.type("for", "soon");
+        page.type("reason", "network work");
+        page.press("//dialog", "Pause");
+        page.awaitText("#dialog-error", "from 1m to 30d");
+        page.type("for", "2h");
+        page.complete("Pause", "network work", "Paused until");
+        assertThat(topology().at("/monitoring/pausedUntil").isTextual()).isTrue();
+        page.awaitText("#readiness", "blocked: paused");
+        page.press("Resume…");
+        page.complete("Resume", "done", "The pause has ended");
+        assertThat(topology().at("/monitoring/pausedUntil").isNull()).isTrue();
+
+        String third = "//*[@data-server = '" + address(3) + "']";
+        page.press(third, "Maintenance…");
+        page.complete("Begin maintenance", "kernel upgrade", "is in maintenance");
+        page.awaitText(server(3), "in maintenance", "kernel upgrade");
+        page.press("Switchover…");
+        chooseCandidate(3);
+        page.awaitText("#plan", "blocker", "maintenance");
+        assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
+        page.inspect("dialog-blocked");
+        page.press("//dialog", "Cancel");
+        page.press(third, "End maintenance…");
+        page.complete("End maintenance", "done", "The maintenance has ended");
+        assertThat(topology().at("/monitoring/maintenance")).isEmpty();
+
+        awaitReady(2);
+        try (WritingApplication application = application()) {
+            application.awaitWrites(5);
+            page.press("Switchover…");
+            chooseCandidate(3);
+            page.awaitText("#plan", "The dry run passed: " + address(3));
+            assertThat(master()).as("after the dry run").isEqualTo(1);
+            page.confirm("Start switchover", "new hardware", address(3) + " is the master", "Writes stopped for");
+            application.awaitWrites(5);
+            application.stop();
+            assertThat(application.missingOn(2)).isEmpty();
+        }
+        page.inspect("dialog-done");
+        page.press("//dialog", "Close");
+        assertThat(query(3, "select @@global.read_only")).isEqualTo("0");
+        page.awaitText(server(1), "Replica", "replicating", "Source " + address(3));
+        page.awaitText(".change", "Switchover", "new hardware", "completed", "dc2 has the new master");
+        page.awaitText("h1", "healthy");
+        page.inspect("cluster-healthy");
+        page.press("History");
+        page.awaitText(".change", "new hardware");
+        page.inspect("history");
+    }
+
+    @Test
+    void when_an_automatic_failover_runs_then_it_is_shown_and_can_be_acknowledged_and_aborted() throws Exception {
+        enableAutoFailover();
+        try (Connection second = connect(2);
+                Connection third = connect(3)) {
+            blockApplier(second);
+            blockApplier(third);
+            databases.run(1, "insert into notes values ()");
+            databases.server(1).stop();
+
+            page.awaitText("#operation", "Running failover: demoting", "blocked");
+            page.awaitText(server(1), "unreachable");
+            page.awaitText("#condition", "The keys are empty");
+            page.inspect("cluster-failover");
+        }
+        page.awaitText(server(2), "Master", "writable");
+        page.awaitText(".change", "Failover", "Writes stopped for");
+        page.awaitText("#readiness", "blocked: cooldown");
+        assertThat(page.text("main")).contains("cooldown until 20").doesNotContainPattern("T[0-9:.]+Z");
+        page.inspect("cluster-blocked");
+
+        page.press("Acknowledge…");
+        page.complete("Acknowledge", "cause known", "The cooldown has ended");
+        assertThat(topology().at("/monitoring/cooldownUntil").isNull()).isTrue();
+
+        page.press("Abort…"); // it waits to repoint the old master
+        page.complete("Abort", "the old master is gone", "Aborted.", address(2) + " accepts writes");
+        assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
+
+        page.press("Overview");
+        page.press("Pause all…");
+        page.complete("Pause", "test", "Paused until");
+        page.press("Resume all…");
+        page.complete("Resume", "test", "The pause has ended");
+        assertThat(topology().at("/monitoring/pausedUntil").isNull()).isTrue();
+    }
+
+    private static void blockApplier(Connection replica) throws SQLException {
+        try (Statement statement = replica.createStatement()) {
+            statement.execute("lock tables notes read");
+        }
+    }
+
+    @Test
+    void when_a_failover_could_lose_data_then_the_operator_must_force_it() throws Exception {
+        databases.run(3, "insert into notes values (77)");
+        page.awaitText(server(3), "errant-transactions", "Errant 0-3:");
+        databases.server(3).stop();
+        try (Connection second = connect(2)) {
+            blockApplier(second);
+            databases.run(1, "insert into notes values ()");
+            await().atMost(SOON).until(() -> !query(
+                            2,
+                            "select count(*) from information_schema.processlist where state like 'Waiting for table%'")
+                    .equals("0"));
+            databases.server(1).stop();
+            page.awaitText("h1", "dead-master");
+
+            page.press("Failover…");
+            page.awaitText("#plan", "possible-data-loss");
+            assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
+            page.browser().click("//dialog//input[@type = 'checkbox']");
+            page.awaitText("#plan", "The dry run passed: " + address(2), "You override", "possible-data-loss");
+            page.type("reason", "both are lost");
+            page.press("//dialog", "Start failover");
+
+            page.awaitText("dialog [data-phase=running] .timeline", "started");
+        }
+        page.awaitText("dialog [data-phase=done]", address(2) + " is the master", "Writes stopped for");
+        assertThat(query(2, "select @@global.read_only")).isEqualTo("0");
+    }
+}

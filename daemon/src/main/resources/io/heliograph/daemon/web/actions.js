@@ -1,8 +1,8 @@
 // The dialogs for changes. Each shows what will happen and asks for a reason, then shows the progress and the outcome.
 
-import { clusterPath, send } from "./api.js";
+import { clusterPath, Problem, send } from "./api.js";
 import { html, nothing, render } from "./lit-html.js";
-import { blockers, mark, outcome, plural, timeline, until } from "./parts.js";
+import { blockers, command, mark, outcome, plural, timeline, until } from "./parts.js";
 
 const PROGRESS_MS = 300;
 const MAX_REASON = 300; // the limit of the audit log
@@ -17,7 +17,7 @@ element.addEventListener("close", () => !element.open && (current = null));
 //   isReady(): whether the operator may confirm
 //   run(values): makes the change, and returns the outcome to show; may set state.progress meanwhile
 function open({ title, label, form, isReady = () => true, run }) {
-  const state = { phase: "form", progress: nothing, result: nothing, problem: null };
+  const state = { phase: "form", progress: nothing, result: nothing, problem: null, isOpen: () => current === state };
   const submit = async (event) => {
     event.preventDefault();
     const values = Object.fromEntries(new FormData(event.target));
@@ -80,14 +80,13 @@ function readinessAfter({ cluster }) {
 export function reparent(topology, kind) {
   const path = clusterPath(topology.alias);
   const isFailover = kind === "failover";
-  const ignorable = new Map(); // the blockers that a dry run has reported, by name; one that is ignored is no longer reported
-  const ignored = new Set();
+  const ignored = new Set(); // names of blockers, or "force"
+  let unforced = []; // the blockers of the last dry run that ignored none
   let candidate;
   let plan = null;
   let problem = null;
   let isChecking = false;
 
-  // a failover ignores all of its ignorable blockers, or none
   const options = () => (ignored.size === 0 ? {} : isFailover ? { force: true } : { ignore: [...ignored] });
 
   // The options are disabled meanwhile, because a node runs one dry run at a time for a token and cluster.
@@ -98,7 +97,7 @@ export function reparent(topology, kind) {
       plan = await send("POST", path + "/" + kind, { candidate, dryRun: true, ...options() });
       // the dialog has a checkbox in place of the command's option
       plan.blockers.forEach((blocker) => (blocker.message = blocker.message.replace(/; to proceed anyway, add --.*/, "")));
-      plan.blockers.filter((blocker) => blocker.ignorable).forEach((blocker) => ignorable.set(blocker.name, blocker));
+      unforced = ignored.size ? unforced : plan.blockers;
     } catch (e) {
       problem = e;
     }
@@ -108,25 +107,25 @@ export function reparent(topology, kind) {
 
   function choose({ target }) {
     candidate = target.value || undefined;
-    ignorable.clear();
+    unforced = [];
     ignored.clear();
     dryRun();
   }
 
-  function ignoreOption(names, label) {
+  function ignoreOption(name, label) {
     const toggle = ({ target }) => {
-      names.forEach((name) => (target.checked ? ignored.add(name) : ignored.delete(name)));
+      ignored[target.checked ? "add" : "delete"](name);
       dryRun();
     };
-    return html`<label class="check"><input type="checkbox" ?disabled=${isChecking} @change=${toggle} /> <span>${label}</span></label>`;
+    return html`<label class="check"><input type="checkbox" .checked=${ignored.has(name)} ?disabled=${isChecking} @change=${toggle} /> <span>${label}</span></label>`;
   }
 
+  // Forcing a failover can also remove blockers that are not marked as ignorable; the forced dry run decides.
   function ignoreOptions() {
-    const names = [...ignorable.keys()];
     if (isFailover) {
-      return names.length ? ignoreOption(names, "Force the failover despite " + names.join(", ")) : nothing;
+      return unforced.length ? ignoreOption("force", "Force the failover") : nothing;
     }
-    return names.map((name) => ignoreOption([name], "Ignore " + name));
+    return [...new Set(unforced.filter((blocker) => blocker.ignorable).map((blocker) => blocker.name))].map((name) => ignoreOption(name, "Ignore " + name));
   }
 
   function planned() {
@@ -135,21 +134,45 @@ export function reparent(topology, kind) {
     } else if (plan.blockers.length) {
       return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(plan.blockers)}`;
     }
-    const overridden = [...ignored].map((name) => ignorable.get(name));
+    const overridden = ignored.size ? unforced : [];
     return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> is promoted in place of <code>${plan.from}</code>.</p>
       ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
       ${plan.lostTransactions > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(plan.lostTransactions, "transaction")}.</p>` : nothing}
       <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes pause briefly, and the other servers are repointed."}</p>`;
   }
 
-  async function showProgress(previousId) {
-    while (dialog.phase === "running") {
-      const running = (await send("GET", path + "/topology").catch(() => null))?.lastOperation;
-      if (running && running.id > previousId) {
-        dialog.update({ progress: timeline(running.timeline) });
-      }
-      await new Promise((resolve) => setTimeout(resolve, PROGRESS_MS));
+  const pollOperation = async () => {
+    await new Promise((resolve) => setTimeout(resolve, PROGRESS_MS));
+    const last = (await send("GET", path + "/topology").catch(() => null))?.lastOperation;
+    const own = last?.id > (topology.lastOperation?.id ?? 0) ? last : null;
+    if (own && dialog.phase === "running") {
+      dialog.update({ progress: timeline(own.timeline) });
     }
+    return own;
+  };
+
+  // The request ends after 12 seconds, also if the operation is still running. Its outcome then comes from the timeline.
+  async function start(reason) {
+    // with the master and the candidate of the dry run, so that the operator gets what the dialog has shown
+    const body = { candidate: plan.to, expected: plan.from, reason, ...options() };
+    if (body.force && (await send("POST", path + "/" + kind, { ...body, dryRun: true })).lostTransactions > plan.lostTransactions) {
+      throw new Problem(409, "more transactions would be lost than the dry run has shown; nothing was changed");
+    }
+    let result;
+    let failed;
+    send("POST", path + "/" + kind, body, reason).then((response) => (result = response), (e) => (failed = e));
+    while (dialog.isOpen() && !result) {
+      const own = await pollOperation();
+      if (failed && !(own && failed.body.type?.endsWith("outcome-unknown"))) {
+        throw failed;
+      } else if (failed && ["repointing", "done"].includes(own.phase)) {
+        if (own.to === own.from || !own.timeline.some((step) => step.type === "promoted")) {
+          throw new Problem(409, "the " + kind + " ended without a new master", own);
+        }
+        result = own;
+      }
+    }
+    return result;
   }
 
   const dialog = open({
@@ -165,25 +188,27 @@ export function reparent(topology, kind) {
       ${ignoreOptions()}`,
     isReady: () => plan?.blockers.length === 0,
     run: async ({ reason }) => {
-      showProgress(topology.lastOperation?.id ?? 0);
-      // the candidate of the dry run, so that the operator gets what the dialog has shown
-      const result = await send("POST", path + "/" + kind, { candidate: plan.to, reason, ...options() }, reason);
-      return html`${done(html`<code>${result.to}</code> is the master of ${topology.alias}.`)} ${outcome(result)}
+      const result = await start(reason);
+      return result && html`${done(html`<code>${result.to}</code> is the master of ${topology.alias}.`)} ${outcome(result)}
       ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)} ${timeline(result.timeline)}`;
     },
   });
   dryRun();
 }
 
-export function abort(alias) {
+export function abort(alias, operation) {
   open({
-    title: "Abort the operation of " + alias,
+    title: "Abort the " + operation.kind + " of " + alias,
     label: "Abort",
     form: () => html`<p>A switchover that has not published its candidate is rolled back. Otherwise, the servers stay as they are, and the cluster may have no writable master.</p>`,
     run: async ({ reason }) => {
+      if ((await send("GET", clusterPath(alias) + "/topology")).lastOperation?.id !== operation.id) {
+        throw new Problem(409, "another operation has started meanwhile; nothing was aborted");
+      }
       const result = await send("POST", clusterPath(alias) + "/abort", undefined, reason);
+      const next = /\brun (heliograph .*?|mysql .*?)( again)?$/.exec(result.nextStep)?.[1];
       return html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
-        ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`;
+        ${command(next)} ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`;
     },
   });
 }
@@ -232,7 +257,7 @@ export function beginMaintenance(alias, server) {
   open({
     title: "Maintenance of " + server,
     label: "Begin maintenance",
-    form: () => html`<p>The server is not promoted, and a master in maintenance is not failed over. Read the outcome before you stop the server.</p>${durationField}`,
+    form: () => html`<p>The server is not promoted, and a master in maintenance is not failed over. Before you stop the server, check that automatic failover is still ready.</p>${durationField}`,
     run: async (values) => html`${done(server + " is in maintenance.")} ${readinessAfter(await send("PUT", maintenancePath(alias, server), values, values.reason))}`,
   });
 }

@@ -22,7 +22,7 @@ export const token = {
 // Takes the token from a link that ends in #token=… or #/VIEW?token=…, which browsers send to no server, and removes it from the
 // address bar and the tab's history. Returns whether there was one.
 export function takeTokenFromLink() {
-  const found = /^(?:#|(#.*)[?&])token=(.+)$/.exec(location.hash);
+  const found = /^(?:#|(#.*)[?&])token=([!-~]+)$/.exec(location.hash);
   if (found) {
     token.set(found[2]);
     history.replaceState(null, "", location.pathname + location.search + (found[1] ?? ""));

@@ -24,7 +24,7 @@ function serverCard(server, topology, denied) {
     [topology.monitoring.kind === "mysql" ? "GTID" : "WAL", server.position && html`<code>${server.position}</code>`],
     ["Lag", !isMaster && server.lagSeconds !== null && duration(server.lagSeconds * 1000)],
     ["Semi-sync", server.semiSync],
-    ["Errant", server.errantTransactions ? html`<code class="warning">${server.errantTransactions}</code>` : !isMaster && server.version && "none"],
+    ["Errant", server.errantTransactions ? html`<code class="warning">${server.errantTransactions}</code>` : !isMaster && server.position && (server.errantTransactions === null ? "unknown" : "none")],
     ["Maintenance", maintenance && html`${until(maintenance.until)} ${maintenance.reason}`],
     // a fault is explained once, above the diagram
     ["Blocker", server.health.severity === "ok" && server.blocker],
@@ -88,7 +88,7 @@ function probes(topology) {
 
 function readiness(row, { alias, monitoring, readiness, message }) {
   const { pausedUntil, cooldownUntil } = monitoring;
-  const would = readiness?.automatic ? "It would" : "If it were on, it would";
+  const would = readiness?.automatic ? "The leader would" : "If it were on, the leader would";
   const isBlockedBy = (name) => readiness?.blockers?.some((blocker) => blocker.name === name);
   // the condition can quote the blocker
   const withoutRepetition = (blocker) => (message.includes(blocker.message) ? { name: blocker.name, message: "see above" } : blocker);
@@ -122,7 +122,7 @@ function operation({ alias, lastOperation: last }, denied) {
   return html`<section id="operation" class="card">
     <div class="bar">
       <h2>${isRunning ? "Running" : "Aborted"} ${last.kind}${isRunning ? ": " + last.phase : ""}</h2>
-      ${isRunning ? button("Abort…", denied, () => actions.abort(alias), "small") : nothing}
+      ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last), "small") : nothing}
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
     ${outcome(last)} ${timeline(last.timeline)}

@@ -4,7 +4,7 @@ import { clusterPath, listen, send, takeTokenFromLink, token } from "./api.js";
 import { clusterView, drawArrows, RECENT_CHANGES } from "./cluster.js";
 import { html, nothing, render } from "./lit-html.js";
 import { empty, mark, time } from "./parts.js";
-import { HISTORY_LIMIT, historyView, nodesView, overviewView, signIn } from "./views.js";
+import { headline, HISTORY_LIMIT, historyView, nodesView, overviewView, signIn } from "./views.js";
 
 const POLL_MS = 5000;
 const EVENT_DELAY_MS = 150; // events and keystrokes come in groups
@@ -13,7 +13,7 @@ const MIN_RECONNECT_MS = 1000;
 const MAX_RECONNECT_MS = 30000;
 
 let route;
-let frame = null; // the last status and overview, for the header
+let headerData = null; // the last status and overview
 let data = null; // of the current route
 let problem = null; // why the last load failed
 let loadedAt = null;
@@ -67,23 +67,30 @@ function content() {
     <p class="title">${mark("critical")} ${data ? "This page is out of date" : "No data"}</p>
     <p>${problem.message}. The page keeps trying; every other node serves it, too.</p>
   </section>`;
-  return html`${warning ?? nothing} ${data ? route.view(data) : html`<h1 class="soft">${problem ? route.title : "Loading…"}</h1>`}`;
+  if (!data) {
+    return html`${warning ?? nothing} ${problem && headerData ? headline(headerData.status) : nothing}
+      <h1 class="soft">${problem ? route.title : "Loading…"}</h1>`;
+  }
+  const { quorum, asOf } = data.overview;
+  return html`${warning ?? nothing}
+  ${quorum ? nothing : html`<p id="no-quorum" class="banner critical" role="alert"><span>${mark("critical")} This node has no quorum, and shows the state as of ${time(asOf)}. Try another node.</span></p>`}
+  ${route.view(data)}`;
 }
 
 function draw() {
-  const node = frame?.status.nodes.find((each) => each.reachable);
-  const headline = frame?.status.headline;
+  const node = headerData?.status.nodes.find((each) => each.reachable);
+  const worst = headerData?.status.headline;
   const tab = (href, title, badge = nothing) => html`<a href=${href} aria-current=${route.title === title && !route.query?.cluster ? "page" : nothing}>${title} ${badge}</a>`;
-  document.title = [headline?.severity !== "ok" && headline?.text, needsSignIn() ? "Sign in" : route.title, "Heliograph"].filter(Boolean).join(" · ");
+  document.title = [worst?.severity !== "ok" && worst?.text, needsSignIn() ? "Sign in" : route.title, "Heliograph"].filter(Boolean).join(" · ");
   render(
     html`<header>
         <a class="brand" href="#/"><img src="ui/icon.svg" alt="" width="24" height="24" /> Heliograph <span class="soft">${node?.group}</span></a>
-        ${frame ? html`<nav>${tab("#/", "Overview", headline.severity === "ok" ? nothing : mark(headline.severity))} ${tab("#/history", "History")} ${tab("#/nodes", "Nodes")}</nav>` : nothing}
-        ${frame && token.get() ? html`<p class="soft account">${frame.overview.caller} <button type="button" class="small" @click=${() => useToken("")}>Sign out</button></p>` : nothing}
+        ${headerData ? html`<nav>${tab("#/", "Overview", worst.severity === "ok" ? nothing : mark(worst.severity))} ${tab("#/history", "History")} ${tab("#/nodes", "Nodes")}</nav>` : nothing}
+        ${headerData && token.get() ? html`<p class="soft account">${headerData.overview.caller} <button type="button" class="small" @click=${() => useToken("")}>Sign out</button></p>` : nothing}
       </header>
       <main tabindex="-1">${content()}</main>
       <footer class="soft">
-        ${frame ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
+        ${headerData ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
         <a href="v1/openapi.yaml">API</a>
       </footer>`,
     document.getElementById("page")
@@ -104,7 +111,7 @@ async function refresh() {
   let result = null;
   let failure = null;
   try {
-    if (!frame) {
+    if (!headerData) {
       await get("v1/node"); // one request checks the token: several failed logins at once would soon block this address
     }
     const [status, overview, more] = await Promise.all([get("v1/status"), get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
@@ -112,15 +119,19 @@ async function refresh() {
   } catch (e) {
     failure = e;
   }
+  // a node that is starting has no clusters to show, but can say what it waits for
+  const starting = failure?.status === 503 && (await Promise.all([get("v1/status"), get("v1/overview", { limit: 0 })]).catch(() => null));
   if (mine !== route) {
     return;
   }
   [loading, problem] = [null, failure];
   if (result) {
-    [data, frame, loadedAt] = [result, result, new Date().toISOString()];
+    [data, headerData, loadedAt] = [result, result, new Date().toISOString()];
     follow();
   } else if (needsSignIn()) {
-    [data, frame] = [null, null];
+    [data, headerData] = [null, null];
+  } else if (starting) {
+    [data, headerData, loadedAt] = [null, { status: starting[0], overview: starting[1] }, new Date().toISOString()];
   }
   draw();
   if (isStale) {
@@ -141,7 +152,7 @@ async function follow() {
   const mine = (stream = new AbortController());
   await listen((isEvent) => {
     [isLive, reconnectMs] = [true, MIN_RECONNECT_MS];
-    if (isEvent) {
+    if (isEvent && !document.hidden) {
       refreshSoon();
     }
   }, mine.signal).catch(() => {});
@@ -171,7 +182,7 @@ function onSearch(text) {
 function useToken(value) {
   token.set(value);
   stream?.abort();
-  [stream, isLive, frame, problem] = [null, false, null, null];
+  [stream, isLive, headerData, problem] = [null, false, null, null];
   navigate();
 }
 

@@ -15,15 +15,15 @@ export function signIn(problem, onToken) {
   return html`<form class="card sign-in" @submit=${submit}>
     <h1>Sign in</h1>
     <p>This node requires a token. The browser keeps it until you close this tab, and sends it to this node only.</p>
-    <label>Token <input name="token" type="password" required autocomplete="off" autofocus /></label>
+    <label>Token <input name="token" type="password" required pattern="\\s*[!-~]+\\s*" autocomplete="off" autofocus /></label>
     ${problem ? html`<p class="critical" role="alert">${problem}</p>` : nothing}
     <button class="primary">Sign in</button>
-    <p class="soft"><code>heliograph init</code> put tokens into its directory <code>cli</code>. An administrator can create another:</p>
+    <p class="soft"><code>heliograph init</code> put tokens into the <code>cli</code> subdirectory. An administrator can create another:</p>
     ${command("heliograph token create on-call --role write")}
   </form>`;
 }
 
-function headline({ headline: { severity, text, advice, command: next }, others, pauses }) {
+export function headline({ headline: { severity, text, advice, command: next }, others, pauses }) {
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
   return html`<section id="headline" class="banner ${severity}" role="status">
     <p class="title">${mark(severity)} ${text}</p>

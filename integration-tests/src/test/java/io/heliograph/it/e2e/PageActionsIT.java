@@ -49,7 +49,7 @@ class PageActionsIT extends ReparentFixture {
     private void enableAutoFailover() {
         configure(Map.of("autoFailover", true, "prefer", List.of(address(2))));
         awaitReady(2);
-        page.awaitText("#readiness", "ready", "It would promote " + address(2));
+        page.awaitText("#readiness", "ready", "would promote " + address(2));
     }
 
     private String server(int number) {
@@ -96,6 +96,9 @@ class PageActionsIT extends ReparentFixture {
         assertThat(topology().at("/monitoring/maintenance")).isEmpty();
 
         awaitReady(2);
+        assertThat(switchover(Map.of("expected", address(2))).status())
+                .as("with an outdated plan")
+                .isEqualTo(409);
         try (WritingApplication application = application()) {
             application.awaitWrites(5);
             page.press("Switchover…");
@@ -186,6 +189,9 @@ class PageActionsIT extends ReparentFixture {
             page.press("//dialog", "Start failover");
 
             page.awaitText("dialog [data-phase=running] .timeline", "started");
+            await("the end of the request").atMost(SOON).until(() -> group.others(group.awaitLeader()).stream()
+                    .anyMatch(node -> node.log().contains("; reason: both are lost")));
+            assertThat(page.count("dialog [data-phase=running]")).isEqualTo(1);
         }
         page.awaitText("dialog [data-phase=done]", address(2) + " is the master", "Writes stopped for");
         assertThat(query(2, "select @@global.read_only")).isEqualTo("0");

@@ -244,6 +244,29 @@ class PageIT {
     }
 
     @Test
+    void when_a_node_loses_its_quorum_and_restarts_then_the_page_says_why_it_knows_nothing_newer() {
+        HeliographNode node = group.node("dc1");
+        open("#/clusters/orders");
+        page.awaitText("[data-store='dc1/internal']", "current");
+        group.others(node).forEach(HeliographNode::kill9);
+        try {
+            page.awaitText("#no-quorum", "as of");
+            page.awaitText("[data-store='dc1/internal']", "unknown");
+
+            node.kill9();
+            node.start();
+            page.awaitText("#headline", "has no leader");
+            page.press("Nodes");
+            page.awaitText("main", "catching up", "does not respond");
+        } finally {
+            group.others(node).forEach(HeliographNode::start);
+            group.awaitSameState();
+        }
+        page.press("Overview");
+        page.awaitText("#headline", "All is well");
+    }
+
+    @Test
     void when_a_proxy_adds_a_path_prefix_and_buffers_events_then_the_page_polls() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);

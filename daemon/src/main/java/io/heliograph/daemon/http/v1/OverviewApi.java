@@ -77,6 +77,9 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 return new Verdict(severity, "blanked");
             }
             if (!pending.containsKey(cluster.head())) {
+                if (status.path("drifted").asInt() > 0) {
+                    return new Verdict(Severity.WARNING, "store has drift"); // of any cluster
+                }
                 return isComplete ? Verdict.CURRENT : Verdict.UNKNOWN;
             }
             String state = status.path("state").asText();
@@ -85,10 +88,13 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         }
     }
 
-    /** @param status an item of {@code GET /v1/nodes} */
-    private record Member(JsonNode status, List<Store> stores) {
+    /**
+     * @param status an item of {@code GET /v1/nodes}
+     * @param isComparable whether the responding node has a quorum; otherwise, the revision that it compares with can be obsolete
+     */
+    private record Member(JsonNode status, List<Store> stores, boolean isComparable) {
 
-        static Member of(JsonNode status, ArrayNode pendingOfAll) {
+        static Member of(JsonNode status, ArrayNode pendingOfAll, boolean isComparable) {
             JsonNode own = pendingOfAll
                     .valueStream()
                     .filter(each -> each.path("id").equals(status.path("id")))
@@ -109,7 +115,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                                         && own.path("truncated").valueStream().noneMatch(name::equals);
                                 return new Store(store, Headline.severityOfStore(store), pending, isComplete);
                             })
-                            .toList());
+                            .toList(),
+                    isComparable);
         }
 
         /** The verdict of the member's worst store. */
@@ -120,13 +127,14 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                     .orElse(Verdict.UNKNOWN);
         }
 
-        /** A store lacks nothing that its node has not applied yet, so that an empty backlog alone proves nothing. */
+        /** The backlog omits revisions that the member has not applied. */
         Verdict verdict(RegisteredCluster cluster, Store store) {
             long epoch = status.path("epoch").asLong();
             boolean isBehind = cluster.revision().epoch() == epoch
                     ? cluster.revision().index() > status.path("lastApplied").asLong()
                     : cluster.revision().epoch() > epoch;
-            return isBehind ? new Verdict(Severity.WARNING, "not applied") : store.verdict(cluster);
+            Verdict verdict = isBehind ? new Verdict(Severity.WARNING, "not applied") : store.verdict(cluster);
+            return isComparable || !verdict.equals(Verdict.CURRENT) ? verdict : Verdict.UNKNOWN;
         }
     }
 
@@ -134,11 +142,14 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         router.addAsync("GET", "/v1/overview", request -> {
             request.checkQueryNames(Set.of("search", "cluster", "limit"));
             int limit = Fields.limit(request, DEFAULT_ROWS);
-            node.checkCaughtUp();
+            if (limit > 0) {
+                node.checkCaughtUp(); // without rows, a starting node can still report on the members
+            }
             // in this order: a write set that a node had applied, and then no longer had pending, was delivered
             return nodes.all().thenCompose(statuses -> pending.all().thenApplyAsync(backlogs -> {
                 List<Member> members = statuses.valueStream()
-                        .map(status -> Member.of(status, backlogs))
+                        .map(status ->
+                                Member.of(status, backlogs, node.log().status().hasQuorum()))
                         .toList();
                 return ApiResponse.ok(overview(request, members, limit));
             }));
@@ -168,6 +179,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 .put("caller", caller.nameInHistory().isEmpty() ? null : caller.name())
                 .put("denied", denial(caller, null))
                 .put("pausedUntil", ClusterJson.deadline(node.state().pausedUntil()));
+        node.addAge(json);
         ArrayNode severities = json.putArray("nodes");
         for (Member member : members) {
             ObjectNode stores = severities
@@ -180,9 +192,9 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                             store.status().path("name").asText(),
                             store.severity().text()));
         }
-        Map<String, Map<HostPort, Integer>> lags = topology.lags();
-        return json.set(
-                "clusters", Json.list(rows.stream().limit(limit).toList(), row -> json(row, members, lags, caller)));
+        List<Row> shown = rows.stream().limit(limit).toList();
+        Map<String, Map<HostPort, Integer>> lags = shown.isEmpty() ? Map.of() : topology.lags();
+        return json.set("clusters", Json.list(shown, row -> json(row, members, lags, caller)));
     }
 
     private static boolean matches(RegisteredCluster cluster, String search) {
@@ -256,7 +268,12 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         } else if (row.severity() != Severity.OK) {
             return new Verdict(row.severity(), node.state().isBlank(row.cluster()) ? "keys are empty" : "unknown");
         }
-        return status == null ? new Verdict(null, "not monitored") : new Verdict(Severity.OK, "healthy");
+        if (status == null) {
+            return new Verdict(null, "not monitored");
+        }
+        return status.equals(ClusterStatus.INITIAL)
+                ? new Verdict(null, "not probed")
+                : new Verdict(Severity.OK, "healthy");
     }
 
     private static Verdict failover(RegisteredCluster cluster, @Nullable ClusterStatus status) {

@@ -21,6 +21,7 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -46,10 +47,10 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
     }
 
     private CompletableFuture<ApiResponse> switchover(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "ignore", "reason"));
+        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "expected", "ignore", "reason"));
         Request wanted = Request.switchover(
                 Fields.optionalAddress(body, "candidate").orElse(null), ignored(body), reason(body, "switchover"));
-        return reparent(request, wanted, Json.flag(body, "dryRun"));
+        return reparent(request, wanted, body);
     }
 
     private CompletableFuture<ApiResponse> failover(ApiRequest request) {
@@ -58,12 +59,12 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                     "a failover promotes a replica, and takes no master; to publish a master, run heliograph publish,"
                             + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
         }
-        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "force", "reason"));
+        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "expected", "force", "reason"));
         Request wanted = Request.failover(
                 Fields.optionalAddress(body, "candidate").orElse(null),
                 Json.flag(body, "force"),
                 reason(body, Json.flag(body, "force") ? "forced failover" : "manual failover"));
-        return reparent(request, wanted, Json.flag(body, "dryRun"));
+        return reparent(request, wanted, body);
     }
 
     private static boolean hasMaster(String body) {
@@ -96,13 +97,19 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                                 + IGNORABLE.stream().map(Blocker.Kind::text).collect(Collectors.joining(", "))));
     }
 
-    private CompletableFuture<ApiResponse> reparent(ApiRequest request, Request wanted, boolean isDryRun) {
+    private CompletableFuture<ApiResponse> reparent(ApiRequest request, Request wanted, ObjectNode body) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         String alias = cluster.alias();
+        HostPort master = cluster.master().address();
+        HostPort expected = Fields.optionalAddress(body, "expected").orElse(master);
+        if (!expected.equals(master)) {
+            throw HttpProblem.conflict(
+                    "the master of " + alias + " is " + master + ", not " + expected + "; repeat the dry run");
+        }
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
         Plan plan = clusters.topology().planner().plan(cluster, wanted);
         ObjectNode json = describe(cluster, plan);
-        if (isDryRun) {
+        if (Json.flag(body, "dryRun")) {
             return CompletableFuture.completedFuture(ApiResponse.ok(json.set("readiness", clusters.assess(cluster))));
         }
         List<String> problems = plan.problems();

@@ -182,7 +182,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
                                 "position",
                                 probe.isReachable() ? probe.server().position().toString() : null)
                         .put("semiSync", semiSync(status))
-                        .put("errantTransactions", errant.isEmpty() ? null : errant.toString())
+                        .put("errantTransactions", Objects.toString(errant, null))
                         .set(
                                 "health",
                                 health(server, cluster, probe, candidates, errant)
@@ -192,19 +192,20 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         });
     }
 
-    private static GtidSet errant(HostPort server, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
+    /** Null if they cannot be determined, and for the master. */
+    private static @Nullable GtidSet errant(
+            HostPort server, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
         ProbeResult probe = probes.getOrDefault(server, ProbeResult.NOT_PROBED);
         ProbeResult master = probes.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED);
-        if (server.equals(cluster.master().address())) {
-            return GtidSet.NONE;
+        if (server.equals(cluster.master().address())
+                || !probe.isReachable()
+                || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
+            return null;
+        } else if (probe.source() != null) {
+            return probe.errant();
         }
         // during a reparent, the new master's last probe can predate the old master's last transactions
-        return probe.source() == null
-                        && master.writable()
-                        && !cluster.isReparenting()
-                        && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
-                ? probe.server().errantComparedTo(master.server())
-                : probe.errant();
+        return master.writable() && !cluster.isReparenting() ? probe.server().errantComparedTo(master.server()) : null;
     }
 
     /** Null if the variables are unknown. */
@@ -218,9 +219,13 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
     }
 
     private static Verdict health(
-            HostPort server, RegisteredCluster cluster, ProbeResult probe, Candidates candidates, GtidSet errant) {
+            HostPort server,
+            RegisteredCluster cluster,
+            ProbeResult probe,
+            Candidates candidates,
+            @Nullable GtidSet errant) {
         boolean isMaster = server.equals(cluster.master().address());
-        Condition condition = errant.isEmpty()
+        Condition condition = errant == null || errant.isEmpty()
                 ? candidates.get(server).map(Candidate::condition).orElse(Condition.NONE)
                 : Condition.ERRANT_TRANSACTIONS;
         if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {

@@ -355,6 +355,7 @@ paths:
               type: object
               properties:
                 candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, older-version] } }
                 reason: { type: string, maxLength: 1000 }
@@ -380,6 +381,7 @@ paths:
               type: object
               properties:
                 candidate: { description: "The replica to promote, unless another one has received more; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 force: { type: boolean, description: "Overrides every ignorable blocker." }
                 reason: { type: string, maxLength: 1000 }
@@ -966,6 +968,8 @@ components:
         matching: { description: "Number of those that match the query, before the limit.", type: integer }
         caller: { description: The name of the token or certificate; null without authentication., type: [string, "null"] }
         denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
+        quorum: { description: "If false, the responding node may have missed changes, and reports no store as current.", type: boolean }
+        asOf: { $ref: "#/components/schemas/AsOf" }
         pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
         nodes:
           description: The worst problem of each member and store, as in /v1/status.
@@ -991,7 +995,7 @@ components:
                   properties:
                     node: { type: string }
                     severity: *verdictSeverity
-                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, unknown] }
+                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, store has drift, unknown] }
                     stores:
                       type: array
                       items:
@@ -1008,7 +1012,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, lagSeconds, health, failover, delivery]
             additionalProperties: false
-      required: [total, matching, caller, denied, pausedUntil, nodes, clusters]
+      required: [total, matching, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object
@@ -1041,7 +1045,7 @@ components:
               position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
               version: { description: "Like the next two fields, from the responding node's own probe; null for PostgreSQL, and if that probe failed.", type: [string, "null"] }
               semiSync: { description: "Its semi-sync setting, such as: waits for 1 ACK, sends ACKs, off.", type: [string, "null"] }
-              errantTransactions: { description: A GTID set; null if none are known., type: [string, "null"] }
+              errantTransactions: { description: "A GTID set, empty for none; null for the master, and if they cannot be determined.", type: [string, "null"] }
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false

@@ -76,6 +76,18 @@ class OverviewApiTest {
     }
 
     @Test
+    void when_the_responding_node_has_no_quorum_then_no_store_is_shown_as_current() throws Exception {
+        try (Trio trio = new Trio().open()) {
+            trio.setMaster("a", "db1:1");
+            awaitDelivery(trio.dc2, "", "a: current, current, current");
+
+            trio.dc2.log.loseLeader();
+
+            awaitDelivery(trio.dc2, "", "a: unknown, unknown, unknown");
+        }
+    }
+
+    @Test
     void when_a_store_lacks_more_than_it_can_list_then_no_cluster_is_shown_as_current() throws Exception {
         try (TestNode node = TestNode.alone()) {
             Trio.takeDown(node);

@@ -25,7 +25,7 @@ record Page(Browser browser) implements AutoCloseable {
         browser.resize(DESKTOP_WIDTH, HEIGHT);
     }
 
-    /** Loads the page anew, at the view with this fragment. */
+    /** Reloads the page at the view with this fragment. */
     void open(HeliographNode node, String fragment) {
         browser.open("about:blank");
         browser.open(node.httpUri() + "/" + fragment);

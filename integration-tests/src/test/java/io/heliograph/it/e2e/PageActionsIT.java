@@ -137,7 +137,10 @@ class PageActionsIT extends ReparentFixture {
             page.awaitText("#condition", "The keys are empty");
             page.inspect("cluster-failover");
         }
-        page.awaitText(server(2), "Master", "writable");
+        // both replicas lagged, so that the preference does not decide
+        await("the promotion").atMost(SOON).until(() -> master() != 1);
+        int promoted = master();
+        page.awaitText(server(promoted), "Master", "writable");
         page.awaitText(".change", "Failover", "Writes stopped for");
         page.awaitText("#readiness", "blocked: cooldown");
         assertThat(page.text("main")).contains("cooldown until 20").doesNotContainPattern("T[0-9:.]+Z");
@@ -148,7 +151,7 @@ class PageActionsIT extends ReparentFixture {
         assertThat(topology().at("/monitoring/cooldownUntil").isNull()).isTrue();
 
         page.press("Abort…"); // it waits to repoint the old master
-        page.complete("Abort", "the old master is gone", "Aborted.", address(2) + " accepts writes");
+        page.complete("Abort", "the old master is gone", "Aborted.", address(promoted) + " accepts writes");
         assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
 
         page.press("Overview");

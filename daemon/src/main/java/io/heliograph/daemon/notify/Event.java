@@ -8,6 +8,8 @@ import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.fsm.MasterChange;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 
 /**
@@ -82,6 +84,23 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
 
     private static ObjectNode json(String type, Subject subject) {
         return JsonNodeFactory.instance.objectNode().put("event", type).put(subject.type(), subject.name());
+    }
+
+    /**
+     * Adds the field {@code url}: the subject's view of the web page.
+     *
+     * @param node base URL of the node that serves the page; empty if it is unknown
+     */
+    Event withLink(String node) {
+        String view = subject.type().equals(Subject.CLUSTER)
+                ? "clusters/"
+                        + URLEncoder.encode(subject.name(), StandardCharsets.UTF_8)
+                                .replace("+", "%20")
+                : "nodes";
+        return node.isEmpty()
+                ? this
+                : new Event(
+                        priority, subject, id, json.deepCopy().put("url", node.replaceFirst("/$", "") + "/#/" + view));
     }
 
     boolean isMasterChange() {

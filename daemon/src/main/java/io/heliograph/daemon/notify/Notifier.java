@@ -8,6 +8,7 @@ import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
@@ -167,7 +168,8 @@ public final class Notifier implements AutoCloseable {
         for (MasterChange change : history) {
             if (change.revision().value() > notified
                     && !Outbox.hasLasted(Instant.ofEpochMilli(change.decidedAt()), MAX_EVENT_AGE, now)) {
-                changes.computeIfAbsent(Event.idOf(change), id -> Event.of(change));
+                changes.computeIfAbsent(
+                        Event.idOf(change), id -> Event.of(change).withLink(leaderUrl()));
             }
         }
         while (changes.size() > MAX_CHANGES) {
@@ -196,13 +198,20 @@ public final class Notifier implements AutoCloseable {
 
     /** The conditions and recoveries that have lasted for this long. */
     private List<Event> conditions(Duration time, Instant now) {
+        String url = leaderUrl();
         return seen.entrySet().stream()
                 .filter(each -> Outbox.hasLasted(each.getValue().since(), time, now))
                 .map(each -> Event.of(
-                        each.getKey(),
-                        each.getValue().problem(),
-                        each.getValue().since()))
+                                each.getKey(),
+                                each.getValue().problem(),
+                                each.getValue().since())
+                        .withLink(url))
                 .collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /** Empty without a leader. */
+    private String leaderUrl() {
+        return log.status().leader().flatMap(log::member).map(GroupMember::http).orElse("");
     }
 
     /** Updates what other threads read. */

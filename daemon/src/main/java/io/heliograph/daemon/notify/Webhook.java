@@ -223,10 +223,11 @@ final class Webhook implements Receiver {
         String text = event.path("text").asText();
         String severity = event.path("severity").asText();
         String subject = event.path("cluster").asText(event.path("node").asText());
+        String link = event.path("url").asText();
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         return switch (form) {
             case EVENT -> event;
-            case SLACK -> body.put("text", forChat(text));
+            case SLACK -> body.put("text", forChat(text) + (link.isEmpty() ? "" : "\n" + link));
             case TEAMS -> {
                 ObjectNode card = body.put("type", "message")
                         .putArray("attachments")
@@ -241,6 +242,13 @@ final class Webhook implements Receiver {
                         .put("type", "TextBlock")
                         .put("text", forChat(text))
                         .put("wrap", true);
+                if (!link.isEmpty()) {
+                    card.putArray("actions")
+                            .addObject()
+                            .put("type", "Action.OpenUrl")
+                            .put("title", "Show " + subject)
+                            .put("url", link);
+                }
                 yield body;
             }
             case PAGERDUTY -> {
@@ -253,6 +261,9 @@ final class Webhook implements Receiver {
                             .put("summary", text.substring(0, Math.min(text.length(), MAX_SUMMARY)))
                             .put("source", subject)
                             .put("severity", severity);
+                    if (!link.isEmpty()) {
+                        body.putArray("links").addObject().put("href", link).put("text", "Show " + subject);
+                    }
                 }
                 yield body;
             }

@@ -221,14 +221,19 @@ class NotifierTest {
                 .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
         assertThat(events.get(2).path("event").asText()).isEqualTo("master-changed");
         assertThat(events.get(2).path("kind").asText()).isEqualTo("published");
+        String link = "http://127.0.0.1:" + node.port() + "/#/clusters/a";
+        assertThat(events).extracting(event -> event.path("url").asText()).containsOnly(link);
         assertThat(Webhook.body(NotificationForm.SLACK, events.get(0), null).toString())
-                .isEqualTo("{\"text\":\"" + sentence + "\"}");
+                .isEqualTo("{\"text\":\"" + sentence + "\\n" + link + "\"}");
+        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null).findValuesAsText("url"))
+                .containsExactly(link);
         assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null)
                         .at("/attachments/0/content/body/0/text")
                         .asText())
                 .isEqualTo(sentence);
         Path key = Files.writeString(directory.resolve("key"), "0123456789abcdef0123456789abcdef\n");
         ObjectNode alert = Webhook.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
+        assertThat(alert.at("/links/0/href").asText()).isEqualTo(link);
         assertThat(alert.path("routing_key").asText()).hasSize(32);
         assertThat(alert.path("event_action").asText()).isEqualTo("trigger");
         assertThat(alert.at("/payload/severity").asText()).isEqualTo("critical");
@@ -272,6 +277,7 @@ class NotifierTest {
         rounds(30);
         assertThat(received).containsExactlyInAnyOrder("a dead-master", "a down");
         assertThat(events).extracting(event -> event.path("text").asText()).contains("a is down: refused");
+        assertThat(events).anyMatch(event -> event.path("url").asText().endsWith("/#/nodes"));
         assertThat(events)
                 .extracting(event -> Webhook.body(NotificationForm.PAGERDUTY, event, null)
                         .path("dedup_key")

@@ -405,7 +405,7 @@ public final class Daemon implements AutoCloseable {
                 .get(alias)
                 .filter(cluster -> cluster.policy().isEnabled())
                 .isPresent());
-        metrics.watchLags(topology::lags);
+        metrics.watchLags(() -> topology.lags(topology.statuses().keySet()));
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchHistory(

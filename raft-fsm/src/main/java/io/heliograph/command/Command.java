@@ -209,9 +209,14 @@ public sealed interface Command {
      * Ends the running reparent at the operator's request. A switchover that has not published its candidate rolls back. Otherwise the
      * servers stay as they are, and a cooldown keeps an automatic failover from starting again.
      *
+     * @param expected the command is rejected if another reparent is running, or this one in another phase; null skips the check
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
-    record AbortReparent(String alias, long decidedAt) implements Command {}
+    record AbortReparent(String alias, @Nullable Expected expected, long decidedAt) implements Command {
+
+        /** The reparent that the operator has seen in a dry run. The effect of an abort depends on its phase. */
+        public record Expected(long id, Reparent.Phase phase) {}
+    }
 
     /**
      * Replaces the {@link AckState} of a monitored cluster.

@@ -127,6 +127,12 @@ public final class CommandCodec {
             }
             case ABORT_REPARENT -> {
                 BinaryFormat.writeString(out, ((AbortReparent) command).alias());
+                AbortReparent.Expected expected = ((AbortReparent) command).expected();
+                out.writeBoolean(expected != null);
+                if (expected != null) {
+                    out.writeLong(expected.id());
+                    out.writeByte(expected.phase().wireId());
+                }
                 out.writeLong(((AbortReparent) command).decidedAt());
             }
             case SET_ACK_STATE -> {
@@ -222,11 +228,14 @@ public final class CommandCodec {
             case ADVANCE_REPARENT -> new AdvanceReparent(
                     BinaryFormat.readString(in),
                     in.readLong(),
-                    BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
+                    readPhase(in),
                     BinaryFormat.readHostPorts(in),
                     BinaryFormat.readHostPorts(in),
                     BinaryFormat.readSteps(in));
-            case ABORT_REPARENT -> new AbortReparent(BinaryFormat.readString(in), in.readLong());
+            case ABORT_REPARENT -> new AbortReparent(
+                    BinaryFormat.readString(in),
+                    in.readBoolean() ? new AbortReparent.Expected(in.readLong(), readPhase(in)) : null,
+                    in.readLong());
             case SET_ACK_STATE -> new SetAckState(
                     BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
             case ACKNOWLEDGE -> new Acknowledge(BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
@@ -301,5 +310,9 @@ public final class CommandCodec {
         List<AliasedMaster> masters = BinaryFormat.readItems(
                 in, count, unused -> new AliasedMaster(BinaryFormat.readString(in), BinaryFormat.readMaster(in)));
         return new SubmitMasters(prefix, masters, in.readLong());
+    }
+
+    private static Reparent.Phase readPhase(DataInputStream in) throws IOException {
+        return BinaryFormat.ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in);
     }
 }

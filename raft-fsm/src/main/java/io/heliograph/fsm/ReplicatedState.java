@@ -33,6 +33,17 @@ public final class ReplicatedState {
         this.lastIndex = lastIndex;
     }
 
+    /** Copies one cluster with its write set, if it is registered, and the pause of all clusters. */
+    ReplicatedState excerpt(String alias) {
+        ReplicatedState copy = new ReplicatedState(epoch, lastIndex);
+        copy.pausedUntil = pausedUntil;
+        clusters.get(alias).ifPresent(cluster -> {
+            copy.clusters.put(cluster);
+            desired.get(cluster.head()).ifPresent(copy.desired::put);
+        });
+        return copy;
+    }
+
     public DesiredState desired() {
         return desired;
     }

@@ -159,6 +159,19 @@ public final class StateMachine {
         return ResultCodec.encode(result);
     }
 
+    /**
+     * Applies a command to a copy of one cluster and of the pause of all clusters; {@code state} is not changed. Any thread may call it.
+     *
+     * @param alias the cluster to copy; empty or unknown for none
+     * @param command must read only that cluster and the pause of all clusters, like {@link Pause}, {@link Acknowledge} or {@link AbortReparent}
+     */
+    public static DryRun dryRun(ReplicatedState state, String alias, Command command) {
+        ReplicatedState before = state.excerpt(alias);
+        ReplicatedState after = before.excerpt(alias);
+        StateMachine scratch = new StateMachine("", new StateListener() {});
+        return new DryRun(scratch.decide(after, before.lastIndex() + 1, command, ""), before, after);
+    }
+
     private CommandResult decide(ReplicatedState now, long index, Command command, String by) {
         return switch (command.type()) {
             case BARRIER -> withoutKeys(false);
@@ -565,8 +578,17 @@ public final class StateMachine {
         if (cluster == null) {
             return now.clusters().get(command.alias()).isEmpty() ? unknownCluster(command.alias()) : withoutKeys(false);
         }
+        Reparent current = reparentOf(cluster);
+        if (command.expected() != null
+                && !command.expected().equals(new AbortReparent.Expected(current.id(), current.phase()))) {
+            return new Refused(
+                    Reason.CONCURRENT_CHANGE,
+                    "nothing was aborted: the switchover or failover of '" + command.alias()
+                            + "' has advanced since the dry run, or another one has begun",
+                    null);
+        }
         String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
-        Reparent aborted = reparentOf(cluster).with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
+        Reparent aborted = current.with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
         if (cluster.isDemoting()) {
             aborted = aborted.promoting(aborted.from(), reason, "");
         }

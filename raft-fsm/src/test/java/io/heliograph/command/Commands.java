@@ -154,7 +154,10 @@ final class Commands {
                         List.of(IPV4.address()),
                         List.of(IPV6.address()),
                         REPARENT.timeline()));
-        examples.put("command-abort-reparent", new AbortReparent("orders", 1_700_000_000_000L));
+        examples.put(
+                "command-abort-reparent",
+                new AbortReparent(
+                        "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L));
         examples.put(
                 "command-set-ack-state",
                 new SetAckState(
@@ -263,7 +266,13 @@ final class Commands {
                                 each.errantServers(),
                                 each.timeline())),
                 AbortReparent.class,
-                Combinators.combine(names(), Arbitraries.longs()).as(AbortReparent::new),
+                Combinators.combine(
+                                names(),
+                                reparents
+                                        .map(each -> new AbortReparent.Expected(each.id(), each.phase()))
+                                        .injectNull(0.5),
+                                Arbitraries.longs())
+                        .as(AbortReparent::new),
                 SetAckState.class,
                 Combinators.combine(names(), reparents)
                         .as((alias, each) -> new SetAckState(

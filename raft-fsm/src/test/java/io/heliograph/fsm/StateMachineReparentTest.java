@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.Pause;
@@ -97,7 +98,7 @@ class StateMachineReparentTest {
     }
 
     private boolean abort() {
-        return m.done(new Command.Attributed("bob", new Command.AbortReparent("orders", 2000)))
+        return m.done(new Command.Attributed("bob", new Command.AbortReparent("orders", null, 2000)))
                 .changed();
     }
 
@@ -108,6 +109,48 @@ class StateMachineReparentTest {
     private boolean setAcks(AckState state) {
         return m.done(new Command.SetAckState("orders", cluster().revision().value(), state))
                 .changed();
+    }
+
+    @Test
+    void when_a_reparent_is_not_the_expected_one_or_has_advanced_then_it_is_not_aborted() {
+        runUntil(Kind.SWITCHOVER, Phase.PROMOTING);
+        Reparent running = reparent();
+
+        for (Expected outdated :
+                List.of(new Expected(running.id(), Phase.DEMOTING), new Expected(running.id() - 1, Phase.PROMOTING))) {
+            assertThat(m.refused(new Command.AbortReparent("orders", outdated, 1))
+                            .reason())
+                    .isEqualTo(Reason.CONCURRENT_CHANGE);
+        }
+        assertThat(reparent()).isEqualTo(running);
+
+        m.done(new Command.AbortReparent("orders", new Expected(running.id(), Phase.PROMOTING), 1));
+        assertThat(reparent().phase()).isEqualTo(Phase.DONE);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DEMOTING", "PROMOTING", "REPOINTING"})
+    void when_commands_have_a_dry_run_then_it_changes_nothing_and_predicts_their_result(Phase phase) {
+        enableAutomaticFailover();
+        runUntil(Kind.MANUAL_FAILOVER, phase);
+        ReplicatedState state = m.machine.state();
+
+        for (Command command : List.of(
+                new Command.Pause("", null, 9000, 1000, ""),
+                new Command.Pause("orders", DB2, 8000, 1000, "why"),
+                new Command.AbortReparent("orders", null, 2000),
+                new Command.Acknowledge("orders", null),
+                new Command.Pause("", null, 0, 3000, ""))) {
+            byte[] before = m.machine.snapshot();
+            DryRun dryRun = StateMachine.dryRun(state, "orders", command);
+            assertThat(m.machine.snapshot()).isEqualTo(before);
+            assertThat(dryRun.before().clusters().all()).containsExactly(cluster());
+
+            assertThat(dryRun.result()).isEqualTo(m.apply(command));
+            assertThat(dryRun.after().clusters().all()).containsExactly(cluster());
+            assertThat(dryRun.after().pausedUntil()).isEqualTo(state.pausedUntil());
+            assertThat(dryRun.after().isBlank(cluster())).isEqualTo(state.isBlank(cluster()));
+        }
     }
 
     @Test
@@ -230,7 +273,8 @@ class StateMachineReparentTest {
                 .as("automatic failover is off")
                 .isZero();
         assertThat(abort()).isFalse();
-        assertThat(m.refused(new Command.AbortReparent("other", 1)).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
+        assertThat(m.refused(new Command.AbortReparent("other", null, 1)).reason())
+                .isEqualTo(Reason.UNKNOWN_CLUSTER);
     }
 
     @Test

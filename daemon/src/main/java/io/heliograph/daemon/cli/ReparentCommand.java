@@ -190,6 +190,8 @@ abstract class ReparentCommand extends ClientCommand {
         @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
         boolean yes;
 
+        private @Nullable Long confirmedLoss;
+
         @Override
         public Integer call() {
             if (!dryRun && !yes) {
@@ -198,7 +200,7 @@ abstract class ReparentCommand extends ClientCommand {
             return super.call();
         }
 
-        /** Shows the result of a dry run, and pins its candidate, so that only the confirmed server can be promoted. */
+        /** Shows the result of a dry run, and pins its candidate and its data loss, so that only what is confirmed can happen. */
         private void confirm() {
             if (!console().environment().isInteractive() || isJson()) {
                 throw CliException.usage(
@@ -210,6 +212,7 @@ abstract class ReparentCommand extends ClientCommand {
             }
             print(plan, true);
             candidate = plan.path("to").asText();
+            confirmedLoss = plan.path("lostTransactions").asLong();
             if (!console()
                     .confirm("Writes that " + plan.path("from").asText() + " still accepts will be lost. Promote "
                             + candidate + "?")) {
@@ -224,7 +227,7 @@ abstract class ReparentCommand extends ClientCommand {
 
         @Override
         RequestBody addOverrides(RequestBody body) {
-            return body.flag("force", force);
+            return body.flag("force", force).put("maxLostTransactions", confirmedLoss);
         }
     }
 }

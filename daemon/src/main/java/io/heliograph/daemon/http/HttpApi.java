@@ -15,6 +15,7 @@ import io.heliograph.daemon.http.v1.ClusterJson;
 import io.heliograph.daemon.http.v1.ClustersApi;
 import io.heliograph.daemon.http.v1.DeclarationsApi;
 import io.heliograph.daemon.http.v1.DoctorApi;
+import io.heliograph.daemon.http.v1.DryRuns;
 import io.heliograph.daemon.http.v1.EntriesApi;
 import io.heliograph.daemon.http.v1.EpochApi;
 import io.heliograph.daemon.http.v1.EventsApi;
@@ -67,6 +68,7 @@ public final class HttpApi {
         EventsApi events = new EventsApi(node, nodes);
 
         ClusterJson json = new ClusterJson(node, topology);
+        DryRuns dryRuns = new DryRuns(node, topology);
         Router router = new Router();
         nodes.addTo(router);
         StatusApi status = new StatusApi(node, nodes, topology);
@@ -75,15 +77,15 @@ public final class HttpApi {
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        SettingsApi settings = new SettingsApi(node, topology, service, writes, json);
+        SettingsApi settings = new SettingsApi(node, topology, service, writes, json, dryRuns);
         settings.addTo(router);
         new DeclarationsApi(node, topology, service, writes, settings).addTo(router);
         new TopologyApi(node, topology, service, writes).addTo(router);
         new DoctorApi(node, topology).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
-        new AbortApi(node, topology, service, writes).addTo(router);
+        new AbortApi(node, topology, service, writes, dryRuns).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
-        new PausesApi(node, service, writes, json).addTo(router);
+        new PausesApi(node, service, writes, json, dryRuns).addTo(router);
         new HistoryApi(node).addTo(router);
         members.addTo(router);
         new EpochApi(node, epochs, service, writes).addTo(router);

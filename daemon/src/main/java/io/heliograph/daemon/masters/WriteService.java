@@ -290,7 +290,7 @@ public final class WriteService {
         }
         SetMaster command = new SetMaster(
                 alias, prefix, resolved.masters().get(0), current, register, reason, clock.millis(), generation);
-        WriteOutcome outcome = append(by.isEmpty() ? command : new Attributed(by, command));
+        WriteOutcome outcome = append(command, by);
         boolean isSame = outcome instanceof WriteOutcome.Committed done && !done.changed();
         return isSame
                 ? refreshAddresses(List.of(alias))
@@ -466,26 +466,28 @@ public final class WriteService {
      * @param by the caller, for the history; may be empty
      */
     public WriteOutcome beginReparent(String alias, long revision, Reparent reparent, String by) {
-        Command command = new BeginReparent(alias, revision, reparent, clock.millis());
-        return append(by.isEmpty() ? command : new Attributed(by, command));
-    }
-
-    /** As {@link Command.AbortReparent}. */
-    public WriteOutcome abortReparent(String alias, String by) {
-        Command command = new Command.AbortReparent(alias, clock.millis());
-        return append(by.isEmpty() ? command : new Attributed(by, command));
+        return append(new BeginReparent(alias, revision, reparent, clock.millis()), by);
     }
 
     /**
-     * Begins or ends a pause of automatic failover, or the maintenance of a server.
+     * Returns the command that aborts the running reparent.
+     *
+     * @param expected see {@link Command.AbortReparent#expected}
+     */
+    public Command abortCommand(String alias, Command.AbortReparent.@Nullable Expected expected) {
+        return new Command.AbortReparent(alias, expected, clock.millis());
+    }
+
+    /**
+     * Returns the command that begins or ends a pause of automatic failover, or the maintenance of a server.
      *
      * @param alias empty for all clusters
      * @param server in maintenance; null for the cluster
      * @param time zero ends it
      */
-    public WriteOutcome pause(String alias, @Nullable HostPort server, Duration time, String reason) {
+    public Command pauseCommand(String alias, @Nullable HostPort server, Duration time, String reason) {
         long now = clock.millis();
-        return append(new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now, reason));
+        return new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now, reason);
     }
 
     /**
@@ -530,6 +532,15 @@ public final class WriteService {
     /** Appends a command that needs no key prefix, IP addresses or time of this node. */
     public WriteOutcome append(Command command) {
         return startAppend(command).join();
+    }
+
+    /**
+     * As {@link #append(Command)}.
+     *
+     * @param by the caller, for the history; may be empty
+     */
+    public WriteOutcome append(Command command, String by) {
+        return append(by.isEmpty() ? command : new Attributed(by, command));
     }
 
     private CompletableFuture<WriteOutcome> startAppend(Command command) {

@@ -166,7 +166,7 @@ class ReparentCommandTest {
                 .filteredOn(request -> request.startsWith("POST"))
                 .containsExactly(
                         json("POST /v1/clusters/a/failover {'dryRun':true}"),
-                        json("POST /v1/clusters/a/failover {'candidate':'db2:1'}"));
+                        json("POST /v1/clusters/a/failover {'candidate':'db2:1','maxLostTransactions':3}"));
     }
 
     @Test

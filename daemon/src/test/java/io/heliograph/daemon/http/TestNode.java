@@ -46,6 +46,7 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -131,7 +132,8 @@ public final class TestNode implements AutoCloseable {
                 state.machine()::state,
                 () -> epochs.highest(Patience.seconds(5)),
                 resolver,
-                new FakeClock(),
+                // pauses and cooldowns expire by the controller's clock
+                probe == null ? new FakeClock() : InstantSource.system(),
                 "mysql/master",
                 REQUEST_TIMEOUT,
                 FormatLevel.SUPPORTED);

@@ -10,6 +10,8 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Forecast;
+import io.heliograph.daemon.ha.model.Forecast.Reaction;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
@@ -35,9 +37,12 @@ import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -220,7 +225,7 @@ final class ClusterController {
         maintainSemiSync(cluster, view);
         if (!loop.isRunning()
                 && (cluster.isReparenting()
-                        || dueFailover(cluster, view, false).isPresent()
+                        || dueFailover(cluster, view).isPresent()
                         || !repairs(cluster, view).isEmpty())) {
             loop.start(cluster.monitoring().orElseThrow().servers().stream()
                     .filter(server ->
@@ -259,16 +264,60 @@ final class ClusterController {
 
     /** Assesses the cluster now, from this node's probes; empty until every server has been probed. */
     Optional<Readiness> readiness() {
+        return cluster().flatMap(cluster -> readiness(context.state(), cluster));
+    }
+
+    private Optional<Readiness> readiness(ReplicatedState state, RegisteredCluster cluster) {
         if (context.hasLostMajority()) {
             return Optional.of(new Readiness.Blocked(
                     List.of(new Blocker(Blocker.Kind.NO_QUORUM, "this node reaches no majority of the nodes"))));
         }
-        return cluster().flatMap(cluster -> {
+        Map<HostPort, ProbeResult> view = ownView(cluster);
+        return view.keySet().containsAll(cluster.monitoring().orElseThrow().servers())
+                ? Optional.of(assess(state, cluster, view).readiness())
+                : Optional.empty();
+    }
+
+    /** Decides as if the dry run's command had been applied. The command must not change the master: that would end its {@link Tenure}. */
+    Optional<Forecast> forecast(DryRun dryRun) {
+        ReplicatedState state = dryRun.after();
+        return clusterIn(state).map(cluster -> {
             Map<HostPort, ProbeResult> view = ownView(cluster);
-            return view.keySet().containsAll(cluster.monitoring().orElseThrow().servers())
-                    ? Optional.of(assess(cluster, view).readiness())
-                    : Optional.empty();
+            RegisteredCluster settled =
+                    Reconcile.afterExclusions(cluster, view, context.now().millis());
+            Readiness readiness = readiness(state, settled).orElse(null);
+            boolean isReachable = view.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
+                    .isReachable();
+            List<Blocker> holds = holds(state);
+            Reaction reaction = Reaction.NONE;
+            if (dueFailover(state, cluster, view, false).isPresent()) {
+                reaction = isReachable ? Reaction.REPROMOTION : Reaction.FAILOVER;
+            } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {
+                reaction = Reaction.FAILOVER_AFTER_DELAY;
+            } else if (cluster.isDemoting()
+                    && holds.isEmpty()
+                    && !holds(dryRun.before()).isEmpty()) {
+                reaction = Reaction.CONTINUE_FAILOVER;
+            }
+            return new Forecast(dryRun, readiness, reaction, holds);
         });
+    }
+
+    /** See {@link Forecast#holds}. A pause holds only a failover that has not run its hook, which the leader reports in the timeline. */
+    private List<Blocker> holds(ReplicatedState state) {
+        RegisteredCluster cluster =
+                clusterIn(state).filter(RegisteredCluster::isDemoting).orElse(null);
+        if (cluster == null
+                || Objects.requireNonNull(cluster.reparentOrNull()).kind() != Reparent.Kind.AUTOMATIC_FAILOVER) {
+            return List.of();
+        }
+        long millis = context.now().millis();
+        List<Blocker> holds = new ArrayList<>(Assessment.protectionOfMaster(cluster, millis));
+        waitingFor()
+                .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
+                .flatMap(blocker -> Assessment.pause(cluster, state.pausedUntil(cluster), millis))
+                .ifPresent(holds::add);
+        return holds;
     }
 
     /** What the running reparent waits for before its master is writable, on any node; empty if it makes progress, or there is none. */
@@ -304,7 +353,7 @@ final class ClusterController {
                     contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
             // any node may propose this; the revision and the leader's barriers decide
             if (localFence.needsRepromotion(cluster) && !isCommitting) {
-                dueFailover(cluster, ownView(cluster), true)
+                dueFailover(context.state(), cluster, ownView(cluster), true)
                         .ifPresent(repromotion -> commit(new Command.BeginReparent(
                                 alias,
                                 cluster.revision().value(),
@@ -341,13 +390,13 @@ final class ClusterController {
         Map<HostPort, ProbeResult> view =
                 Replicas.view(cluster, probes.names(cluster, statuses.value()), statuses.value());
         aliases().forEach(view::putIfAbsent);
-        Optional<Reparent> failover = dueFailover(cluster, view, false);
+        Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.containsKey(cluster.master().address()));
         } else if (cluster.isReparenting()) {
             List<Action.Run> repairs = phase(cluster) == Reparent.Phase.REPOINTING ? repairs(cluster, view) : List.of();
             Execution current = execution(cluster);
-            Assessment assessment = assess(cluster, ownView(cluster));
+            Assessment assessment = assess(context.state(), cluster, ownView(cluster));
             current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), statuses));
             current.attempt().setMissingPrivileges(missingPrivileges);
             current.round(
@@ -365,7 +414,7 @@ final class ClusterController {
             Map<HostPort, ProbeResult> probed = ownView(cluster);
             if (!repairs.isEmpty()) {
                 loop.act(cluster, repairs, this::repaired, () -> REPAIR_INTERVAL);
-            } else if (dueFailover(cluster, probed, false).isPresent()
+            } else if (dueFailover(cluster, probed).isPresent()
                     || !repairs(cluster, probed).isEmpty()) {
                 // the periodic probes are behind, or a server has not responded to the admin login
                 loop.sleep(RETRY_INTERVAL);
@@ -375,9 +424,13 @@ final class ClusterController {
         }
     }
 
+    private Optional<Reparent> dueFailover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+        return dueFailover(context.state(), cluster, view, false);
+    }
+
     /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted or self-fenced one to itself. */
     private Optional<Reparent> dueFailover(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, boolean isSelfFenced) {
+            ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> view, boolean isSelfFenced) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
@@ -387,7 +440,7 @@ final class ClusterController {
         if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? isReadOnly : isDead)) {
             return Optional.empty();
         }
-        Assessment assessment = assess(cluster, view);
+        Assessment assessment = assess(state, cluster, view);
         if (probe != null && isReachable) {
             // the samples of a master are those in which it was writable
             List<Step> outage = assessment.loss().positions().stream()
@@ -426,7 +479,8 @@ final class ClusterController {
         if (!dead.heldFor(DEAD_CONFIRMATION)) {
             return false;
         }
-        Duration silent = Duration.ofMillis(assess(cluster, view).loss().deathMillis());
+        Duration silent =
+                Duration.ofMillis(assess(context.state(), cluster, view).loss().deathMillis());
         Duration untilReplicasNoticed =
                 silent.minus(context.moment().since(dead.since().orElseThrow()));
         // replicas that lose the master much later than the nodes may only be reconnecting
@@ -561,7 +615,7 @@ final class ClusterController {
 
     // ---- evidence
 
-    private Assessment assess(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private Assessment assess(ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
         boolean hasLostSemiSync =
                 cluster.policy().isAutomatic() && tenure(cluster).evidence.hasLostSemiSync();
         List<MasterEvidence> evidence = evidence(cluster, view);
@@ -577,7 +631,7 @@ final class ClusterController {
                 evidence,
                 Isolation.of(cluster, evidence, contact),
                 probes.masterInterval(alias).toMillis(),
-                context.state().pausedUntil(cluster),
+                state.pausedUntil(cluster),
                 context.now().millis(),
                 hooks.contains(Hook.PRE_FAILOVER),
                 hasLostSemiSync);
@@ -677,7 +731,11 @@ final class ClusterController {
     }
 
     private Optional<RegisteredCluster> cluster() {
-        return context.state().clusters().get(alias).filter(cluster -> cluster.monitoring()
+        return clusterIn(context.state());
+    }
+
+    private Optional<RegisteredCluster> clusterIn(ReplicatedState state) {
+        return state.clusters().get(alias).filter(cluster -> cluster.monitoring()
                 .isPresent());
     }
 }

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
@@ -17,8 +18,10 @@ import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -386,11 +389,16 @@ public final class Controller {
         } else if (query instanceof Query.Assess assess) {
             catchUp(assess.alias());
             return ask(assess.alias(), ClusterController::readiness);
+        } else if (query instanceof Query.DryRunOf of) {
+            catchUp(of.alias());
+            DryRun dryRun = StateMachine.dryRun(context.state(), of.alias(), of.command());
+            return ask(of.alias(), controller -> controller.forecast(dryRun))
+                    .orElseGet(() -> new Forecast(dryRun, null, Forecast.Reaction.NONE, List.of()));
         } else if (query instanceof Query.Probes last) {
             catchUp(last.alias());
             return probes.report(last.alias());
-        } else if (query instanceof Query.Lags) {
-            return probes.lags();
+        } else if (query instanceof Query.Lags lags) {
+            return probes.lags(lags.aliases());
         } else if (query instanceof Query.Canonical name) {
             catchUp(name.alias());
             return probes.canonical(name.alias(), name.address());

@@ -22,6 +22,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -447,9 +448,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     /** See {@link Query.Lags}. */
-    Map<String, Map<HostPort, Integer>> lags() {
+    Map<String, Map<HostPort, Integer>> lags(Collection<String> aliases) {
         Map<String, Map<HostPort, Integer>> all = new HashMap<>();
-        clusters.forEach((alias, cluster) -> {
+        aliases.stream().map(clusters::get).filter(Objects::nonNull).forEach(cluster -> {
             Map<HostPort, Integer> lags = new HashMap<>();
             for (Target target : cluster.servers) {
                 Result last = target.last;
@@ -459,7 +460,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 lags.put(target.address, status == null ? -1 : status.lagSeconds());
             }
             lags.remove(cluster.registered.master().address());
-            all.put(alias, lags);
+            all.put(cluster.registered.alias(), lags);
         });
         return all;
     }

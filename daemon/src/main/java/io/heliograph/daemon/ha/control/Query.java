@@ -1,12 +1,15 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.Command;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,8 +36,8 @@ public sealed interface Query<R> {
     /** This node's last probe result for each server of a cluster; empty if it does not probe the cluster. */
     record Probes(String alias) implements Query<Map<HostPort, ProbeResult>> {}
 
-    /** The replication lag of each replica in seconds, by alias; -1 if it is unknown, or its probe is not fresh. */
-    record Lags() implements Query<Map<String, Map<HostPort, Integer>>> {}
+    /** The replication lag of each replica in seconds, for those of these clusters that are probed; -1 if it is unknown, or its probe is not fresh. */
+    record Lags(Collection<String> aliases) implements Query<Map<String, Map<HostPort, Integer>>> {}
 
     /** The monitored server that an address refers to; the address itself if there is none. */
     record Canonical(String alias, HostPort address) implements Query<HostPort> {}
@@ -44,4 +47,7 @@ public sealed interface Query<R> {
 
     /** The readiness of a cluster, assessed now. */
     record Assess(String alias) implements Query<Optional<Readiness>> {}
+
+    /** What a command would do to a cluster. Changes nothing. See {@link io.heliograph.fsm.StateMachine#dryRun} for the parameters. */
+    record DryRunOf(String alias, Command command) implements Query<Forecast> {}
 }

@@ -131,7 +131,8 @@ public record Assessment(
         return blockers;
     }
 
-    static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+    /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
+    public static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
         boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
         return pausedUntil <= millis
                 ? Optional.empty()
@@ -143,7 +144,7 @@ public record Assessment(
     }
 
     /** Why an automatic failover must not replace the master, even if it has begun. */
-    static List<Blocker> protectionOfMaster(RegisteredCluster cluster, long millis) {
+    public static List<Blocker> protectionOfMaster(RegisteredCluster cluster, long millis) {
         HostPort master = cluster.master().address();
         FailoverRestrictions restrictions = cluster.restrictions();
         List<Blocker> blockers = new ArrayList<>();

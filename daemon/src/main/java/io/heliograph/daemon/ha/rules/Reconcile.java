@@ -124,6 +124,21 @@ public final class Reconcile {
         return new AckState(verified, List.copyOf(excluded), List.copyOf(restarting));
     }
 
+    /** Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only. */
+    public static RegisteredCluster afterExclusions(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, long millis) {
+        AckState acks = cluster.acks();
+        List<HostPort> excluded = cluster.policy().semiSync().servers().stream()
+                .filter(server ->
+                        view.getOrDefault(server, ProbeResult.NOT_PROBED).isReachable()
+                                ? isLeaving(cluster, view, server, millis)
+                                : acks.excluded().contains(server))
+                .toList();
+        return cluster.withMonitoring(cluster.monitoring()
+                .orElseThrow()
+                .withAcks(new AckState(acks.verifiedRuns(), excluded, acks.restarting())));
+    }
+
     /** The replicas that the log lists as restarting, apart from those whose ACKs the leader maintains. */
     static List<HostPort> restartingForSetup(RegisteredCluster cluster) {
         return cluster.acks().restarting().stream()

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.runtime;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -9,6 +10,7 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -165,15 +167,20 @@ public final class Topology implements AutoCloseable {
         return loop.ask(new Query.Assess(alias));
     }
 
+    /** See {@link Query.DryRunOf}. */
+    public Forecast forecast(String alias, Command command) {
+        return loop.ask(new Query.DryRunOf(alias, command));
+    }
+
     /** See {@link Query.Probes}. */
     public Map<HostPort, ProbeResult> report(String alias) {
         return loop.ask(new Query.Probes(alias));
     }
 
     /** See {@link Query.Lags}. Empty if the controller does not reply, because the other metrics matter most then. */
-    public Map<String, Map<HostPort, Integer>> lags() {
+    public Map<String, Map<HostPort, Integer>> lags(Collection<String> aliases) {
         try {
-            return loop.ask(new Query.Lags());
+            return loop.ask(new Query.Lags(aliases));
         } catch (CompletionException e) {
             return Map.of();
         }

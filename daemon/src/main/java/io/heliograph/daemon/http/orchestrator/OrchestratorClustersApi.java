@@ -279,7 +279,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
 
     private ApiResponse pauseAll(ApiRequest request, Duration time, String message) {
         return written(
-                handler.commit(request, () -> writes.pause("", null, time, "")),
+                handler.commit(request, () -> writes.append(writes.pauseCommand("", null, time, ""))),
                 TextNode.valueOf(time.isZero() ? "enabled" : "disabled"),
                 message);
     }
@@ -308,7 +308,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
             return OrchestratorResponses.error("no monitored cluster has the server " + name);
         }
         return written(
-                handler.commit(request, () -> writes.pause(alias, server, time, "")),
+                handler.commit(request, () -> writes.append(writes.pauseCommand(alias, server, time, ""))),
                 OrchestratorInstancesApi.key(server),
                 name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
     }

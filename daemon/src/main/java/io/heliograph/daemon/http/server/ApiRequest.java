@@ -24,6 +24,7 @@ public final class ApiRequest {
     private final byte[] body;
     private final AuthenticatedCaller sender;
     private volatile @Nullable WriteOutcome outcome;
+    private volatile boolean isDryRun;
 
     ApiRequest(Request request, Map<String, String> pathValues, byte[] body, AuthenticatedCaller sender) {
         this.request = request;
@@ -72,6 +73,19 @@ public final class ApiRequest {
     @Nullable
     WriteOutcome outcome() {
         return outcome;
+    }
+
+    /** Notes for the audit log that the request changes nothing. */
+    public void markAsDryRun() {
+        isDryRun = true;
+    }
+
+    boolean isDryRun() {
+        return isDryRun;
+    }
+
+    public boolean isDelete() {
+        return request.getMethod().equals("DELETE");
     }
 
     public Caller caller() {

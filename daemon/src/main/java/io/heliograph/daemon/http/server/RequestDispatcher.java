@@ -49,6 +49,8 @@ public final class RequestDispatcher extends Handler.Abstract {
     /** Query parameters of writes under {@code /v1}. */
     private static final Set<String> WRITE_PARAMETERS = Set.of("wait", "timeout", "deleteKeys");
 
+    private static final Set<String> DRY_RUN_PARAMETERS = Set.of("wait", "timeout", "dryRun");
+
     /** Threads for writes, which block until the commit. A separate pool, so that reads cannot starve. */
     private static final int WRITERS = 64;
 
@@ -210,7 +212,7 @@ public final class RequestDispatcher extends Handler.Abstract {
                         received.set(apiRequest);
                         if (request.getHttpURI().getPath().startsWith("/v1/")) {
                             if (changesState) {
-                                apiRequest.checkQueryNames(WRITE_PARAMETERS);
+                                checkWrite(route.handler(), apiRequest);
                             }
                             checkType(request, body);
                         }
@@ -308,7 +310,7 @@ public final class RequestDispatcher extends Handler.Abstract {
      * @param received null when the request was rejected before its body was complete
      */
     private ApiResponse audit(Request request, @Nullable ApiRequest received, ApiResponse response) {
-        RequestOutcome outcome = RequestOutcome.of(response, received == null ? null : received.outcome());
+        RequestOutcome outcome = RequestOutcome.of(response, received);
         Caller caller = received == null ? RequestAuthorizer.callerOf(request).orElse(null) : received.caller();
         if (caller != null
                 || anonymousAuditLimiter.begin(Request.getRemoteAddr(request)).isZero()) {
@@ -419,6 +421,14 @@ public final class RequestDispatcher extends Handler.Abstract {
             putHeaders(sent, response);
             response.write(true, StandardCharsets.UTF_8.encode(sent.body()), callback);
             return true;
+        }
+    }
+
+    /** Rejects what a write would ignore, because the caller may have meant it as a request for a dry run. */
+    private static void checkWrite(Router.Handler handler, ApiRequest request) {
+        request.checkQueryNames(handler instanceof Router.DryRunHandler ? DRY_RUN_PARAMETERS : WRITE_PARAMETERS);
+        if (request.isDelete() && !request.body().matches("[\\s{}]*")) {
+            throw HttpProblem.badRequest("DELETE takes no body; put its parameters into the query");
         }
     }
 }

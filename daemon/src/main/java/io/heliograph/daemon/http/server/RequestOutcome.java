@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Outcome of a request to change state, for the audit log and the header {@value #HEADER}.
  *
- * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code unknown}, or {@code done} when the request
+ * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code unknown}, {@code dry-run}, or {@code done} when the request
  *     was not a write to the log
  * @param revision of the write, 0 for none
  */
@@ -18,9 +18,13 @@ public record RequestOutcome(String word, long revision) {
     private static final int OUTCOME_UNKNOWN = 504;
 
     /**
-     * @param outcome null when this node did not handle a write
+     * @param request null if it was rejected before it reached a handler
      */
-    static RequestOutcome of(ApiResponse response, @Nullable WriteOutcome outcome) {
+    static RequestOutcome of(ApiResponse response, @Nullable ApiRequest request) {
+        if (request != null && request.isDryRun()) {
+            return new RequestOutcome("dry-run", 0);
+        }
+        WriteOutcome outcome = request == null ? null : request.outcome();
         return outcome == null ? of(response.status()) : of(outcome);
     }
 

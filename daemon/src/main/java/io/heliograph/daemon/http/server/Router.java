@@ -46,6 +46,9 @@ public final class Router {
      */
     public interface SlowHandler extends AsyncHandler {}
 
+    /** Handles a write that accepts the query parameter {@code dryRun}. All other writes reject it. */
+    public interface DryRunHandler extends AsyncHandler {}
+
     /** Responds with a stream without a fixed end; must not block. */
     public interface StreamHandler extends Handler {
         /**
@@ -119,6 +122,10 @@ public final class Router {
 
     public Router addSlow(String method, String pattern, RouteAccess access, SlowHandler handler) {
         return add(method, pattern, access, handler);
+    }
+
+    public Router addWithDryRun(String method, String pattern, DryRunHandler handler) {
+        return add(method, pattern, handler);
     }
 
     public Router addStream(String pattern, StreamHandler handler) {

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.model.Condition;
@@ -8,6 +10,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
@@ -17,12 +20,15 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** {@code POST /v1/clusters/{alias}/abort}: ends a switchover or failover, and reports the state in which that leaves the servers. */
-public record AbortApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+public record AbortApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes, DryRuns dryRuns) {
 
     public void addTo(Router router) {
         router.addSlow(
@@ -34,11 +40,16 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
 
     private ApiResponse abort(ApiRequest request) {
         String alias = request.path("alias");
+        ObjectNode body = Fields.optionalBody(request, List.of("dryRun", "expectedId", "expectedPhase"));
+        Command command = service.abortCommand(alias, expected(body));
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, null);
+        if (DryRuns.isRequested(request, body)) {
+            return dryRuns.ofCluster(alias, command);
+        }
         RegisteredCluster before = node.cluster(alias);
         WriteOutcome outcome = writes.commit(
-                request, () -> service.abortReparent(alias, request.caller().nameInHistory()));
+                request, () -> service.append(command, request.caller().nameInHistory()));
         if (!(outcome instanceof WriteOutcome.Committed committed)) {
             return writes.render(outcome);
         }
@@ -62,6 +73,20 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
                 .put("nextStep", nextStep(cluster, isBlank, probes))
                 .set("servers", TopologyApi.probed(probes));
         return ApiResponse.ok(ClusterJson.addOperation(cluster, json));
+    }
+
+    private static @Nullable Expected expected(ObjectNode body) {
+        Optional<Long> id = Fields.number(body, "expectedId", 1);
+        Optional<Reparent.Phase> phase = Json.text(body, "expectedPhase").map(text -> Arrays.stream(
+                        Reparent.Phase.values())
+                .filter(each -> each.name().equalsIgnoreCase(text))
+                .findFirst()
+                .orElseThrow(() -> Fields.invalid(
+                        "expectedPhase", "should be demoting, promoting, repointing or done, not '" + text + "'")));
+        if (id.isPresent() != phase.isPresent()) {
+            throw HttpProblem.badRequest("the fields expectedId and expectedPhase must be given together");
+        }
+        return id.isPresent() ? new Expected(id.get(), phase.get()) : null;
     }
 
     /** Empty if this node has no login. */

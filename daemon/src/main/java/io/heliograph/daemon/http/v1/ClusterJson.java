@@ -112,7 +112,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
         return readiness(cluster, topology.assess(cluster.alias()).orElse(null));
     }
 
-    private static @Nullable ObjectNode readiness(RegisteredCluster cluster, @Nullable Readiness readiness) {
+    static @Nullable ObjectNode readiness(RegisteredCluster cluster, @Nullable Readiness readiness) {
         if (readiness == null) {
             return null;
         }
@@ -135,7 +135,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
                     reparent.timeline(),
                     json.putObject("lastOperation")
                             .put("id", reparent.id())
-                            .put("kind", reparent.isFailover() ? "failover" : "switchover")
+                            .put("kind", kind(reparent))
                             .put("from", reparent.from().toString())
                             .put("to", reparent.to().toString())
                             .put("phase", reparent.phase().name().toLowerCase(Locale.ROOT))
@@ -143,6 +143,10 @@ public record ClusterJson(LocalNode node, Topology topology) {
                             .set("errantServers", addresses(reparent.errantServers())));
         }
         return json;
+    }
+
+    static String kind(Reparent reparent) {
+        return reparent.isFailover() ? "failover" : "switchover";
     }
 
     /** Adds {@code timeline}, and its summary: {@code outageMillis} and {@code dataLoss}. */

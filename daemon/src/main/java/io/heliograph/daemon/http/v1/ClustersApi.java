@@ -134,12 +134,9 @@ public record ClustersApi(
 
     private CompletableFuture<ApiResponse> remove(ApiRequest request) {
         String alias = Fields.alias(request);
-        String deleteKeys = request.query("deleteKeys").orElse("false");
-        return switch (deleteKeys) {
-            case "true" -> writes.write(request, () -> service.append(new Command.DeleteCluster(alias)));
-            case "false" -> writes.write(request, () -> service.append(new Command.RemoveCluster(alias)));
-            default -> throw HttpProblem.badRequest(
-                    "the parameter deleteKeys must be true or false, not '" + deleteKeys + "'");
-        };
+        Command command = Fields.queryFlag(request, "deleteKeys")
+                ? new Command.DeleteCluster(alias)
+                : new Command.RemoveCluster(alias);
+        return writes.write(request, () -> service.append(command));
     }
 }

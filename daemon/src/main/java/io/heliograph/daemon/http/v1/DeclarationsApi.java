@@ -104,7 +104,7 @@ public record DeclarationsApi(
         ObjectNode body = Json.body(request.body(), BODY);
         ClusterSettings declared = Declaration.parse(body);
         boolean isForced = Json.flag(body, "force");
-        boolean isDryRun = Json.flag(body, "dryRun");
+        boolean isDryRun = DryRuns.isRequested(request, body);
         node.catchUp();
         RegisteredCluster known = node.state().clusters().get(alias).orElse(null);
         if (declared != null || (known != null && known.monitoring().isPresent())) {

@@ -74,16 +74,35 @@ final class Fields {
         return Integer.parseInt(text);
     }
 
+    /** A query parameter that is {@code true} or {@code false}; false if it is absent. */
+    static boolean queryFlag(ApiRequest request, String name) {
+        String text = request.query(name).orElse("false");
+        if (!text.equals("true") && !text.equals("false")) {
+            throw HttpProblem.badRequest("the parameter " + name + " must be true or false, not '" + text + "'");
+        }
+        return text.equals("true");
+    }
+
+    /** As {@link Json#body}, but an empty body counts as an object without fields. */
+    static ObjectNode optionalBody(ApiRequest request, List<String> fields) {
+        return request.body().isEmpty() ? Json.object() : Json.body(request.body(), fields);
+    }
+
+    /** Empty if the field is absent or null. */
+    static Optional<Long> number(ObjectNode body, String field, long lowest) {
+        JsonNode value = body.path(field);
+        if (value.isMissingNode() || value.isNull()) {
+            return Optional.empty();
+        }
+        if (!value.canConvertToExactIntegral() || !value.canConvertToLong() || value.longValue() < lowest) {
+            throw invalid(field, "should be a number from " + lowest + " to " + Long.MAX_VALUE);
+        }
+        return Optional.of(value.longValue());
+    }
+
     /** 0 if the field is absent. */
     static long generation(ObjectNode body) {
-        JsonNode value = body.path("generation");
-        if (value.isMissingNode() || value.isNull()) {
-            return 0;
-        }
-        if (!value.canConvertToExactIntegral() || !value.canConvertToLong() || value.longValue() < 1) {
-            throw invalid("generation", "should be a number from 1 to " + Long.MAX_VALUE);
-        }
-        return value.longValue();
+        return number(body, "generation", 1).orElse(0L);
     }
 
     /** The command line replaces "the field NAME" by the option that the user typed. */

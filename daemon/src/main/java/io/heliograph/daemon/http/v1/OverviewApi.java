@@ -193,7 +193,14 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                             store.severity().text()));
         }
         List<Row> shown = rows.stream().limit(limit).toList();
-        Map<String, Map<HostPort, Integer>> lags = shown.isEmpty() ? Map.of() : topology.lags();
+        Map<String, Map<HostPort, Integer>> lags = shown.isEmpty()
+                ? Map.of()
+                : topology.lags(shown.stream().map(row -> row.cluster().alias()).toList());
+        List<String> waiting = node.state().clusters().waiting().stream()
+                .filter(alias -> alias.toLowerCase(Locale.ROOT).contains(search))
+                .toList();
+        json.put("waitingCount", waiting.size())
+                .set("waiting", Json.array(waiting.stream().limit(limit).toList()));
         return json.set("clusters", Json.list(shown, row -> json(row, members, lags, caller)));
     }
 

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -19,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. */
-public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json) {
+public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, DryRuns dryRuns) {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
 
@@ -31,29 +32,37 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     public void addTo(Router router) {
         String pause = "/v1/clusters/{alias}/pause";
         String maintenance = "/v1/clusters/{alias}/maintenance/{server}";
-        router.addAsync("PUT", "/v1/pause", request -> pauseAll(request, duration(request)))
-                .addAsync("DELETE", "/v1/pause", request -> pauseAll(request, Duration.ZERO))
-                .addAsync("PUT", pause, request -> pause(request, null, duration(request), ""))
-                .addAsync("DELETE", pause, request -> pause(request, null, Duration.ZERO, ""))
+        List<String> fields = List.of("for", "dryRun");
+        router.addAsync("PUT", "/v1/pause", request -> pauseAll(request, Json.body(request.body(), fields)))
+                .addWithDryRun("DELETE", "/v1/pause", request -> pauseAll(request, Json.object()))
+                .addAsync("PUT", pause, request -> pause(request, Json.body(request.body(), fields), null))
+                .addWithDryRun("DELETE", pause, request -> pause(request, Json.object(), null))
                 .addAsync("PUT", maintenance, request -> {
-                    ObjectNode body = Json.body(request.body(), List.of("for", "reason"));
-                    return pause(request, server(request), duration(body), Fields.reason(body));
+                    ObjectNode body = Json.body(request.body(), List.of("for", "reason", "dryRun"));
+                    return pause(request, body, server(request));
                 })
-                .addAsync("DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, ""));
+                .addWithDryRun("DELETE", maintenance, request -> pause(request, Json.object(), server(request)));
     }
 
-    private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, Duration duration) {
-        return writes.write(request, () -> service.pause("", null, duration, ""))
+    private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, ObjectNode body) {
+        Command command = service.pauseCommand("", null, duration(request, body), "");
+        if (DryRuns.isRequested(request, body)) {
+            return CompletableFuture.completedFuture(dryRuns.ofGroup(command));
+        }
+        return writes.write(request, () -> service.append(command))
                 .thenApply(response -> response.withField(
                         "pausedUntil",
                         Json.object().textNode(ClusterJson.deadline(node.state().pausedUntil()))));
     }
 
-    private CompletableFuture<ApiResponse> pause(
-            ApiRequest request, @Nullable HostPort server, Duration duration, String reason) {
+    private CompletableFuture<ApiResponse> pause(ApiRequest request, ObjectNode body, @Nullable HostPort server) {
         String alias = request.path("alias");
+        Command command = service.pauseCommand(alias, server, duration(request, body), Fields.reason(body));
         ClustersApi.requireMonitored(node, alias, server);
-        return writes.write(request, () -> service.pause(alias, server, duration, reason))
+        if (DryRuns.isRequested(request, body)) {
+            return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
+        }
+        return writes.write(request, () -> service.append(command))
                 .thenCompose(
                         response -> awaitExclusion(alias, server).thenApply(done -> json.withCluster(response, alias)));
     }
@@ -91,12 +100,13 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         return Fields.address("server", request.path("server"));
     }
 
-    private static Duration duration(ApiRequest request) {
-        return duration(Json.body(request.body(), List.of("for")));
-    }
-
-    private static Duration duration(ObjectNode body) {
-        return HttpProblem.valid("the field for ", () -> parseDuration(Json.requiredText(body, "for")));
+    /** Zero for DELETE, which ends the pause. */
+    private static Duration duration(ApiRequest request, ObjectNode body) {
+        if (request.isDelete()) {
+            return Duration.ZERO;
+        }
+        String text = Json.requiredText(body, "for");
+        return HttpProblem.valid("the field for ", () -> parseDuration(text));
     }
 
     /**

@@ -59,7 +59,8 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                     "a failover promotes a replica, and takes no master; to publish a master, run heliograph publish,"
                             + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
         }
-        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "expected", "force", "reason"));
+        ObjectNode body = Json.body(
+                request.body(), List.of("candidate", "dryRun", "expected", "force", "maxLostTransactions", "reason"));
         Request wanted = Request.failover(
                 Fields.optionalAddress(body, "candidate").orElse(null),
                 Json.flag(body, "force"),
@@ -107,10 +108,13 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                     "the master of " + alias + " is " + master + ", not " + expected + "; repeat the dry run");
         }
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
+        long maxLost = Fields.number(body, "maxLostTransactions", 0).orElse(Long.MAX_VALUE);
+        boolean isDryRun = DryRuns.isRequested(request, body);
         Plan plan = clusters.topology().planner().plan(cluster, wanted);
         ObjectNode json = describe(cluster, plan);
-        if (Json.flag(body, "dryRun")) {
-            return CompletableFuture.completedFuture(ApiResponse.ok(json.set("readiness", clusters.assess(cluster))));
+        if (isDryRun) {
+            return CompletableFuture.completedFuture(
+                    ApiResponse.ok(ClusterJson.addOperation(cluster, json).set("readiness", clusters.assess(cluster))));
         }
         List<String> problems = plan.problems();
         if (problems.size() == 1) {
@@ -120,6 +124,11 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
             json.set("problems", Json.array(problems));
             return CompletableFuture.completedFuture(
                     ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json));
+        }
+        if (plan.lostTransactions() > maxLost) {
+            throw HttpProblem.conflict(
+                    operation + " was not started: it would lose more transactions than the dry run has shown, "
+                            + plan.lostTransactions() + " instead of " + maxLost);
         }
         WriteOutcome begun = writes.commit(
                 request, () -> plan.begin(service, alias, request.caller().nameInHistory()));

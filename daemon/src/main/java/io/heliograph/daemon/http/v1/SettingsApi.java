@@ -35,7 +35,12 @@ import java.util.stream.Stream;
  * configuration management can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
  */
 public record SettingsApi(
-        LocalNode node, Topology topology, WriteService service, WriteHandler writes, ClusterJson json) {
+        LocalNode node,
+        Topology topology,
+        WriteService service,
+        WriteHandler writes,
+        ClusterJson json,
+        DryRuns dryRuns) {
 
     public void addTo(Router router) {
         router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
@@ -201,14 +206,20 @@ public record SettingsApi(
     }
 
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
-        ObjectNode body = request.body().isEmpty() ? Json.object() : Json.body(request.body(), List.of("server"));
+        ObjectNode body = Fields.optionalBody(request, List.of("server", "dryRun"));
         HostPort server = Fields.optionalAddress(body, "server").orElse(null);
         if (server != null) {
             requireAdmin(request, "accepting the data of a server");
         }
         String alias = request.path("alias");
         ClustersApi.requireMonitored(node, alias, server);
-        return write(request, alias, () -> service.append(new Command.Acknowledge(alias, server)));
+        Command command = new Command.Acknowledge(alias, server);
+        if (!DryRuns.isRequested(request, body)) {
+            return write(request, alias, () -> service.append(command));
+        } else if (server != null) {
+            throw Fields.invalid("dryRun", "cannot be combined with server");
+        }
+        return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
     }
 
     private CompletableFuture<ApiResponse> write(ApiRequest request, String alias, Supplier<WriteOutcome> write) {

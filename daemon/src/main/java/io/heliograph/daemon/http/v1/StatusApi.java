@@ -13,13 +13,19 @@ import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** {@code GET /v1/status}: the {@link Headline}, all problems, and the nodes that they were found in. */
 public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
 
     public void addTo(Router router) {
-        router.addAsync("GET", "/v1/status", request -> nodes.all().thenApply(all -> ApiResponse.ok(status(all))));
+        router.addAsync("GET", "/v1/status", request -> {
+            request.checkQueryNames(Set.of("limit"));
+            int limit = request.query("limit").isPresent() ? Fields.limit(request, 0) : Integer.MAX_VALUE;
+            // not on the thread of the Raft transport: it takes a while for thousands of clusters
+            return nodes.all().thenApplyAsync(all -> ApiResponse.ok(status(all, limit)));
+        });
     }
 
     /** Queries all nodes; blocks for up to two seconds if one does not respond. */
@@ -27,12 +33,12 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
         return Headline.ofNodes(nodes.all().join().valueStream().toList());
     }
 
-    private ObjectNode status(ArrayNode all) {
+    private ObjectNode status(ArrayNode all, int limit) {
         Headline headline = Headline.of(all.valueStream().toList(), clusters());
         ObjectNode json = Json.object();
         json.set("headline", headline.worst().json());
         json.put("others", headline.others());
-        json.set("problems", Json.list(headline.problems(), Headline.Statement::json));
+        json.set("problems", Json.list(headline.problems().stream().limit(limit).toList(), Headline.Statement::json));
         json.set("pauses", Json.list(pauses(), TextNode::valueOf));
         json.set("nodes", all);
         return json;

@@ -38,6 +38,7 @@ paths:
       operationId: getStatus
       summary: The most severe problem, all problems, and every node
       x-role: read
+      parameters: [{ name: limit, in: query, description: "The number of problems to list; all if absent.", schema: { type: integer, minimum: 0, maximum: 1000 } }]
       responses:
         "200":
           description: What the web page and heliograph status show.
@@ -273,8 +274,13 @@ paths:
               type: object
               properties:
                 server: { description: "Accept the server that is at this address now, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
+                dryRun: &dryRun { type: boolean, description: "Change nothing, and respond with the effects." }
               additionalProperties: false
-      responses: *write
+      responses: &writeOrDryRun
+        "200":
+          description: Committed; after a dry run, its effects.
+          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { $ref: "#/components/schemas/DryRun" }] } } }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/pause:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     put:
@@ -283,13 +289,14 @@ paths:
       x-role: write
       requestBody: &pause
         required: true
-        content: { application/json: { schema: { type: object, properties: { for: &for { type: string, example: "2h", description: "From 1m to 30d." } }, required: [for], additionalProperties: false } } }
-      responses: *write
+        content: { application/json: { schema: { type: object, properties: { for: &for { type: string, example: "2h", description: "From 1m to 30d." }, dryRun: *dryRun }, required: [for], additionalProperties: false } } }
+      responses: *writeOrDryRun
     delete:
       operationId: resumeCluster
       summary: Resume the automatic failover of a cluster
       x-role: write
-      responses: *write
+      parameters: [{ $ref: "#/components/parameters/dryRun" }]
+      responses: *writeOrDryRun
   /v1/clusters/{alias}/maintenance/{server}:
     parameters: [{ $ref: "#/components/parameters/alias" }, { name: server, in: path, required: true, schema: { $ref: "#/components/schemas/HostPort" } }]
     put:
@@ -298,13 +305,14 @@ paths:
       x-role: write
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { for: *for, reason: *reason }, required: [for], additionalProperties: false } } }
-      responses: *write
+        content: { application/json: { schema: { type: object, properties: { for: *for, reason: *reason, dryRun: *dryRun }, required: [for], additionalProperties: false } } }
+      responses: *writeOrDryRun
     delete:
       operationId: endMaintenance
       summary: End the maintenance of a server
       x-role: write
-      responses: *write
+      parameters: [{ $ref: "#/components/parameters/dryRun" }]
+      responses: *writeOrDryRun
   /v1/notify:
     post:
       operationId: sendTestNotification
@@ -319,12 +327,13 @@ paths:
       summary: Pause the automatic failover of all clusters
       x-role: write
       requestBody: *pause
-      responses: *write
+      responses: *writeOrDryRun
     delete:
       operationId: resumeAll
       summary: End the pause of all clusters; those paused individually stay paused
       x-role: write
-      responses: *write
+      parameters: [{ $ref: "#/components/parameters/dryRun" }]
+      responses: *writeOrDryRun
   /v1/clusters/{alias}/promotion:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
@@ -384,6 +393,7 @@ paths:
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 force: { type: boolean, description: "Overrides every ignorable blocker." }
+                maxLostTransactions: { description: "Respond with 409 if lostTransactions is higher than this, its value in a dry run.", type: integer, minimum: 0 }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:
@@ -398,8 +408,18 @@ paths:
         A switchover that has not published its candidate rolls back; the response waits up to 12 seconds for that. Otherwise the servers
         stay as they are. With automatic failover on, a cooldown begins unless the switchover rolls back or the promotion was finished.
       x-role: write
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                dryRun: *dryRun
+                expectedId: { description: "Respond with 409 if the running operation has a different id. Needs expectedPhase.", type: integer, minimum: 1 }
+                expectedPhase: { description: "Respond with 409 if the operation is running in another phase, in which the abort would have other effects.", enum: [demoting, promoting, repointing, done] }
+              additionalProperties: false
       responses:
-        "200": { description: "Also if nothing was running.", content: { application/json: { schema: { $ref: "#/components/schemas/Aborted" } } } }
+        "200": { description: "Also if nothing was running.", content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Aborted" }, { $ref: "#/components/schemas/DryRun" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/discover:
     post:
@@ -769,6 +789,7 @@ components:
       in: query
       description: "Wait until the write is committed, or delivered to the stores of this node, of a majority of the nodes, or of all nodes."
       schema: { enum: [committed, local, quorum, all], default: committed }
+    dryRun: { name: dryRun, in: query, description: "Change nothing, and respond with the effects.", schema: { type: boolean, default: false } }
     consistent: { name: consistent, in: query, description: "Whether the response must contain all that was committed before the request. Status 503 without a quorum.", schema: { type: boolean, default: false } }
     timeout: { name: timeout, in: query, description: "For example 750ms or 10s; at most 60s.", schema: { type: string, default: 5s } }
   responses:
@@ -966,6 +987,8 @@ components:
       properties:
         total: { description: Number of clusters that have a master., type: integer }
         matching: { description: "Number of those that match the query, before the limit.", type: integer }
+        waitingCount: { description: "Number of declared clusters that match search, and wait for their first master.", type: integer }
+        waiting: { description: "Their aliases, up to the limit.", type: array, items: { type: string } }
         caller: { description: The name of the token or certificate; null without authentication., type: [string, "null"] }
         denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
         quorum: { description: "If false, the responding node may have missed changes, and reports no store as current.", type: boolean }
@@ -1012,7 +1035,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, lagSeconds, health, failover, delivery]
             additionalProperties: false
-      required: [total, matching, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
+      required: [total, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object
@@ -1081,6 +1104,20 @@ components:
           text: { type: string }
         required: [time, type, text]
         additionalProperties: false
+    DryRun:
+      description: What a pause, resume, maintenance, acknowledge or abort would do, by the probes of the responding node.
+      type: object
+      properties:
+        outcome: { const: dry-run }
+        effects:
+          description: One sentence each, for display.
+          type: array
+          minItems: 1
+          items: { type: object, properties: { severity: *verdictSeverity, text: { type: string } }, required: [severity, text], additionalProperties: false }
+        readiness: { description: "Afterwards; absent for all clusters.", $ref: "#/components/schemas/Readiness" }
+        lastOperation: { $ref: "#/components/schemas/Operation" }
+      required: [outcome, effects]
+      additionalProperties: false
     Aborted:
       type: object
       properties:
@@ -1110,6 +1147,7 @@ components:
         timeline: { $ref: "#/components/schemas/Timeline" }
         warnings: { description: "Present if the post-promote hook has failed, or has not ended.", type: array, items: { type: string } }
         readiness: { description: "For a dry run.", $ref: "#/components/schemas/Readiness" }
+        lastOperation: { description: "For a dry run.", $ref: "#/components/schemas/Operation" }
       required: [alias, from, to, blockers, lostTransactions]
       additionalProperties: false
     Readiness:

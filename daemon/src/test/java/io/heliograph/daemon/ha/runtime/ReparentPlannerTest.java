@@ -303,6 +303,18 @@ class ReparentPlannerTest {
     }
 
     @Test
+    void when_a_forced_failover_would_lose_more_than_the_operator_has_accepted_then_it_does_not_start() {
+        three.moreStatus = DELAYED;
+        killMasterWithThirdServerAhead();
+        String path = "/v1/clusters/orders/failover";
+        String body = "{\"force\":true,\"maxLostTransactions\":%d}";
+
+        assertThat(node.client.call("POST", path, body.formatted(0)).detail()).contains("1 instead of 0");
+        assertThat(cluster().reparentOrNull()).isNull();
+        assertThat(node.client.call("POST", path, body.formatted(1)).status()).isEqualTo(200);
+    }
+
+    @Test
     void when_a_failover_is_forced_then_no_promote_maintenance_and_errant_transactions_do_not_block_it() {
         node.setPolicy(FailoverPolicy.manual(List.of(two.address())));
         startMaintenance(two);
@@ -442,7 +454,7 @@ class ReparentPlannerTest {
         one.loginError = "Access denied";
         assertThat(problems(List.of(), 0)).isNotEmpty().allMatch(problem -> problem.contains("cannot replicate"));
         one.loginError = "";
-        node.masters.pause("orders", null, Duration.ofDays(36_500), "");
+        node.masters.append(node.masters.pauseCommand("orders", null, Duration.ofDays(36_500), ""));
         assertThat(problems(List.of(), 0)).hasSize(3).allMatch(problem -> problem.contains("is paused"));
         assertThat(statements).isEmpty();
     }

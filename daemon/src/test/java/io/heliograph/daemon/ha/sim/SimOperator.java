@@ -171,7 +171,7 @@ final class SimOperator {
             case "switchover", "failover" -> reparent(words);
             case "abort" -> {
                 mustTidy |= sim.cluster().isReparenting();
-                yield commit(new Command.AbortReparent(ALIAS, wallMillis()));
+                yield commit(new Command.AbortReparent(ALIAS, null, wallMillis()));
             }
             case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, server));
             case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, server, 0, wallMillis(), ""));

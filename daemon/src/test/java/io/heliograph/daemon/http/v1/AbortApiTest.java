@@ -118,6 +118,54 @@ class AbortApiTest {
                 .noneMatch(field -> again.path(field).asBoolean());
     }
 
+    private JsonNode dryRun() {
+        RegisteredCluster before = cluster();
+        JsonNode response =
+                node.client.call("POST", ORDERS + "/abort", "{\"dryRun\":true}").json();
+        assertThat(cluster()).isEqualTo(before);
+        return response;
+    }
+
+    private String effects() {
+        return String.join("\n", dryRun().path("effects").findValuesAsText("text"));
+    }
+
+    @Test
+    void when_an_abort_has_a_dry_run_then_it_says_what_each_phase_would_leave_behind() {
+        node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
+        assertThat(effects()).contains("nothing would change");
+
+        begin(Kind.SWITCHOVER);
+        assertThat(effects())
+                .contains("rolled back", master.address().toString())
+                .doesNotContain("cooldown");
+
+        publish(replica.address());
+        assertThat(effects()).contains(replica.address() + " would stay published", "cooldown");
+        assertThat(dryRun().at("/effects/0/severity").asText()).isEqualTo("critical");
+
+        advance(Phase.REPOINTING);
+        assertThat(effects()).contains("neither repointed nor fenced").doesNotContain("cooldown");
+
+        begin(Kind.FORCED_FAILOVER);
+        assertThat(effects()).contains("keys would stay empty", "cooldown");
+    }
+
+    @Test
+    void when_a_switchover_publishes_its_candidate_after_the_dry_run_then_the_abort_is_rejected() {
+        begin(Kind.SWITCHOVER);
+        JsonNode seen = dryRun().path("lastOperation");
+        publish(replica.address());
+
+        Reply reply = node.client.call(
+                "POST",
+                ORDERS + "/abort",
+                "{\"expectedId\":%s,\"expectedPhase\":%s}".formatted(seen.path("id"), seen.path("phase")));
+
+        assertThat(reply.status()).isEqualTo(409);
+        assertThat(cluster().reparentOrNull().phase()).isEqualTo(Phase.PROMOTING);
+    }
+
     @Test
     void when_the_keys_stay_empty_and_a_server_is_writable_then_the_next_step_publishes_it() {
         begin(Kind.FORCED_FAILOVER);

@@ -211,11 +211,11 @@ class OpenApiTest {
             call(node, "POST", orders + "/acknowledge", "", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
+            call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
+            call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
             for (String path : List.of(orders + "/maintenance/" + three.address(), orders + "/pause", "/v1/pause")) {
                 call(node, "DELETE", path, "", 200);
             }
-            call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
-            call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
             awaitTopology(node, "/readiness/candidate", two.address().toString());
             call(node, "POST", orders + "/promotion", "{'master':'" + one.address() + "'}", 200);
             call(node, "POST", orders + "/doctor", "{}", 200);

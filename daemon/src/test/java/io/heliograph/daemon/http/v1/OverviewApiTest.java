@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -122,12 +123,74 @@ class OverviewApiTest {
         }
     }
 
+    @Test
+    void when_a_cluster_waits_for_its_first_master_then_it_is_listed_apart() throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            node.client.call("PUT", "/v1/clusters/later/declaration", "{}");
+
+            assertThat(node.client
+                            .get("/v1/overview?search=LAT")
+                            .json()
+                            .at("/waiting/0")
+                            .asText())
+                    .isEqualTo("later");
+            assertThat(node.client
+                            .get("/v1/overview?search=x")
+                            .json()
+                            .path("waitingCount")
+                            .asInt())
+                    .isZero();
+        }
+    }
+
+    @Test
+    void when_many_clusters_have_a_problem_then_the_status_can_omit_the_list() throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            for (String alias : List.of("a", "b", "c")) {
+                node.state.setMaster(alias, alias + ":1");
+                node.monitor(alias, Monitoring.Kind.MYSQL, List.of(new HostPort(alias, 1), new HostPort(alias, 2)));
+                node.masters.append(new Command.BlankMaster(
+                        alias,
+                        node.state
+                                .machine()
+                                .state()
+                                .clusters()
+                                .get(alias)
+                                .orElseThrow()
+                                .revision()
+                                .value(),
+                        1));
+            }
+            JsonNode all = node.client.get("/v1/status").json();
+
+            JsonNode limited = node.client.get("/v1/status?limit=1").json();
+
+            assertThat(all.path("problems")).hasSizeGreaterThanOrEqualTo(3);
+            assertThat(limited.path("problems")).hasSize(1);
+            assertThat(limited.path("headline")).isEqualTo(all.path("headline"));
+        }
+    }
+
+    @Test
+    void when_the_history_is_filtered_then_the_limit_counts_the_newest_changes_of_that_cluster() throws Exception {
+        try (TestNode node = TestNode.alone()) {
+            for (int port = 1; port <= 4; port++) {
+                node.state.setMaster("a", "db1:" + port);
+                node.state.setMaster("b", "db2:" + port);
+            }
+
+            assertThat(node.client.get("/v1/history?cluster=a&limit=2").json().findValuesAsText("to"))
+                    .containsExactly("db1:4", "db1:3");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({
         "overview?limit=1001, 400",
         "overview?limit=-1, 400",
         "overview?serach=a, 400",
         "overview?cluster=nosuch, 404",
+        "status?limit=x, 400",
         "history?limit=x, 400"
     })
     void when_the_query_is_invalid_then_it_is_rejected(String target, int status) throws Exception {

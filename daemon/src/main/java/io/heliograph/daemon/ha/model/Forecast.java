@@ -1,0 +1,27 @@
+package io.heliograph.daemon.ha.model;
+
+import io.heliograph.fsm.DryRun;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a command would do to one cluster, and how the controller would react, by this node's probes.
+ *
+ * @param readiness after the command; null for PostgreSQL, on a node without a login, and until every server has been probed
+ * @param holds the pause, maintenance or cooldown that a running automatic failover would wait for
+ */
+public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction reaction, List<Blocker> holds) {
+
+    /** What the leader would do after the command. */
+    public enum Reaction {
+        NONE,
+        /** Begin an automatic failover at once. */
+        FAILOVER,
+        /** Begin one as soon as the master, which this node cannot reach, has been dead for the failover delay. */
+        FAILOVER_AFTER_DELAY,
+        /** Make the master, which has restarted read-only, writable again. */
+        REPROMOTION,
+        /** Continue an automatic failover that has been waiting for a pause, a maintenance or the cooldown. */
+        CONTINUE_FAILOVER
+    }
+}

@@ -1,11 +1,14 @@
-// The dialogs for changes. Each shows what will happen and asks for a reason, then shows the progress and the outcome.
+// The dialogs for changes. Each shows the result of a dry run, if the API has one, and asks for a reason; then it shows the progress and the outcome.
 
 import { clusterPath, Problem, send } from "./api.js";
 import { html, nothing, render } from "./lit-html.js";
 import { blockers, command, mark, outcome, plural, timeline, until } from "./parts.js";
 
 const PROGRESS_MS = 300;
+const TYPING_MS = 300;
 const MAX_REASON = 300; // the limit of the audit log
+
+const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
 const element = document.getElementById("dialog");
 let current = null;
@@ -16,7 +19,8 @@ element.addEventListener("close", () => !element.open && (current = null));
 //   form(): the content before the confirmation
 //   isReady(): whether the operator may confirm
 //   run(values): makes the change, and returns the outcome to show; may set state.progress meanwhile
-function open({ title, label, form, isReady = () => true, run }) {
+//   onConflict(): brings the form up to date after a 409; without it, the dialog ends
+function open({ title, label, form, isReady = () => true, run, onConflict }) {
   const state = { phase: "form", progress: nothing, result: nothing, problem: null, isOpen: () => current === state };
   const submit = async (event) => {
     event.preventDefault();
@@ -25,8 +29,12 @@ function open({ title, label, form, isReady = () => true, run }) {
     try {
       state.update({ phase: "done", result: await run(values) });
     } catch (problem) {
-      // only a request with an invalid field is worth correcting; otherwise the form may be out of date
-      state.update({ phase: problem.status === 400 ? "form" : "done", problem });
+      // an invalid field, or a missing leader, has changed nothing, so that the operator can try again
+      const isOutdated = problem.status === 409 && !problem.body.timeline && onConflict;
+      state.update({ phase: problem.status === 400 || problem.status === 503 || isOutdated ? "form" : "done", problem });
+      if (isOutdated) {
+        onConflict();
+      }
     }
     dispatchEvent(new Event("changed"));
   };
@@ -65,6 +73,64 @@ function failure({ status, message, body }) {
 
 const done = (text) => html`<p>${mark("ok")} ${text}</p>`;
 
+const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.message}</p>
+  ${problem.status === 400 ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
+
+// Opens a dialog for a request whose dry run responds with a list of effects.
+//   hasDuration: whether the request has the field "for"
+//   body(reason, plan): its other fields; plan is the response of the dry run
+//   isUseful(plan): whether there is anything to confirm
+//   describe(response): the outcome to show
+function openWithDryRun({ title, label, method, path, hasDuration = false, body = () => ({}), isUseful = () => true, describe }) {
+  let duration = hasDuration ? "1h" : undefined;
+  let attempt = null; // the newest dry run: its plan or problem, once it has ended
+
+  const requestPlan = () => (method === "DELETE" ? send(method, path + "?dryRun=true") : send(method, path, { for: duration, dryRun: true }));
+
+  async function dryRun(delayMs = 0) {
+    const mine = (attempt = {});
+    dialog.update();
+    await sleep(delayMs);
+    if (mine === attempt) {
+      await requestPlan().then((plan) => (mine.plan = plan), (problem) => (mine.problem = problem));
+      dialog.update();
+    }
+  }
+
+  function onDuration({ target }) {
+    duration = target.value.trim();
+    dryRun(TYPING_MS);
+  }
+
+  function planned() {
+    if (attempt?.plan) {
+      return html`<h3>Dry run</h3>${attempt.plan.effects.map((effect) => html`<p>${mark(effect.severity)} ${effect.text}.</p>`)}`;
+    }
+    return attempt?.problem ? dryRunFailure(attempt.problem, () => dryRun()) : html`<p>Running a dry run…</p>`;
+  }
+
+  // The master can die while the operator types the reason.
+  async function run({ reason }) {
+    const shown = attempt.plan;
+    const dangers = ({ effects }) => effects.filter((effect) => effect.severity === "critical").map((effect) => effect.text.replace(/ until .* UTC/, ""));
+    if (dangers(await requestPlan()).some((danger) => !dangers(shown).includes(danger))) {
+      throw new Problem(409, "nothing was changed, because the dry run now has a different result; read it again");
+    }
+    return describe(await send(method, path, method === "DELETE" ? undefined : { for: duration, ...body(reason, shown) }, reason));
+  }
+
+  const dialog = open({
+    title,
+    label,
+    form: () => html`${hasDuration ? html`<label>Duration, from 1m to 30d <input name="for" value="1h" required autocomplete="off" @input=${onDuration} /></label>` : nothing}
+      <div id="plan" class="stack" role="status">${planned()}</div>`,
+    isReady: () => Boolean(attempt?.plan) && isUseful(attempt.plan),
+    run,
+    onConflict: dryRun,
+  });
+  dryRun();
+}
+
 // What a change has done to automatic failover, from the response of a write.
 function readinessAfter({ cluster }) {
   const readiness = cluster?.readiness;
@@ -86,6 +152,8 @@ export function reparent(topology, kind) {
   let plan = null;
   let problem = null;
   let isChecking = false;
+  let own = null; // the operation that this dialog has started, as last seen
+  let isSuperseded = false;
 
   const options = () => (ignored.size === 0 ? {} : isFailover ? { force: true } : { ignore: [...ignored] });
 
@@ -94,7 +162,7 @@ export function reparent(topology, kind) {
     [plan, problem, isChecking] = [null, null, true];
     dialog.update();
     try {
-      plan = await send("POST", path + "/" + kind, { candidate, dryRun: true, ...options() });
+      plan = await send("POST", path + "/" + kind, { candidate, expected: topology.master, dryRun: true, ...options() });
       // the dialog has a checkbox in place of the command's option
       plan.blockers.forEach((blocker) => (blocker.message = blocker.message.replace(/; to proceed anyway, add --.*/, "")));
       unforced = ignored.size ? unforced : plan.blockers;
@@ -130,7 +198,7 @@ export function reparent(topology, kind) {
 
   function planned() {
     if (!plan) {
-      return problem ? html`<p>${mark("critical")} The dry run failed: ${problem.message}</p>` : html`<p>Running a dry run…</p>`;
+      return problem ? dryRunFailure(problem, dryRun) : html`<p>Running a dry run…</p>`;
     } else if (plan.blockers.length) {
       return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(plan.blockers)}`;
     }
@@ -142,29 +210,33 @@ export function reparent(topology, kind) {
   }
 
   const pollOperation = async () => {
-    await new Promise((resolve) => setTimeout(resolve, PROGRESS_MS));
-    const last = (await send("GET", path + "/topology").catch(() => null))?.lastOperation;
-    const own = last?.id > (topology.lastOperation?.id ?? 0) ? last : null;
-    if (own && dialog.phase === "running") {
-      dialog.update({ progress: timeline(own.timeline) });
+    await sleep(PROGRESS_MS);
+    const now = await send("GET", path).catch(() => null);
+    // publishing another master by hand removes the operation
+    isSuperseded = Boolean(own && now && now.lastOperation?.id !== own.id);
+    const last = now?.lastOperation;
+    if (!isSuperseded && last?.id > (plan.lastOperation?.id ?? 0) && last.kind === kind && last.from === plan.from) {
+      own = last;
     }
-    return own;
+    const staleReason = !now ? "This node does not respond" : now.quorum ? "" : "This node has no quorum";
+    dialog.update({ progress: html`${own ? timeline(own.timeline) : nothing} ${staleReason ? html`<p>${mark("warning")} ${staleReason}, so the progress may be out of date.</p>` : nothing}` });
   };
 
   // The request ends after 12 seconds, also if the operation is still running. Its outcome then comes from the timeline.
   async function start(reason) {
     // with the master and the candidate of the dry run, so that the operator gets what the dialog has shown
-    const body = { candidate: plan.to, expected: plan.from, reason, ...options() };
-    if (body.force && (await send("POST", path + "/" + kind, { ...body, dryRun: true })).lostTransactions > plan.lostTransactions) {
-      throw new Problem(409, "more transactions would be lost than the dry run has shown; nothing was changed");
-    }
+    const body = { candidate: plan.to, expected: plan.from, maxLostTransactions: isFailover ? plan.lostTransactions : undefined, reason, ...options() };
     let result;
     let failed;
+    [own, isSuperseded] = [null, false];
     send("POST", path + "/" + kind, body, reason).then((response) => (result = response), (e) => (failed = e));
     while (dialog.isOpen() && !result) {
-      const own = await pollOperation();
-      if (failed && !(own && failed.body.type?.endsWith("outcome-unknown"))) {
+      await pollOperation();
+      // without a response, or with 504, the operation may continue under this leader or the next
+      if (failed && !(own && (failed.status === 0 || failed.status === 504))) {
         throw failed;
+      } else if (failed && isSuperseded) {
+        throw new Problem(409, "the " + kind + " was superseded by another change", own);
       } else if (failed && ["repointing", "done"].includes(own.phase)) {
         if (own.to === own.from || !own.timeline.some((step) => step.type === "promoted")) {
           throw new Problem(409, "the " + kind + " ended without a new master", own);
@@ -187,6 +259,7 @@ export function reparent(topology, kind) {
       <div id="plan" class="stack" role="status">${planned()}</div>
       ${ignoreOptions()}`,
     isReady: () => plan?.blockers.length === 0,
+    onConflict: dryRun,
     run: async ({ reason }) => {
       const result = await start(reason);
       return result && html`${done(html`<code>${result.to}</code> is the master of ${topology.alias}.`)} ${outcome(result)}
@@ -196,78 +269,77 @@ export function reparent(topology, kind) {
   dryRun();
 }
 
-export function abort(alias, operation) {
-  open({
-    title: "Abort the " + operation.kind + " of " + alias,
+export function abort(alias, kind) {
+  openWithDryRun({
+    title: "Abort the " + kind + " of " + alias,
     label: "Abort",
-    form: () => html`<p>A switchover that has not published its candidate is rolled back. Otherwise, the servers stay as they are, and the cluster may have no writable master.</p>`,
-    run: async ({ reason }) => {
-      if ((await send("GET", clusterPath(alias) + "/topology")).lastOperation?.id !== operation.id) {
-        throw new Problem(409, "another operation has started meanwhile; nothing was aborted");
-      }
-      const result = await send("POST", clusterPath(alias) + "/abort", undefined, reason);
-      const next = /\brun (heliograph .*?|mysql .*?)( again)?$/.exec(result.nextStep)?.[1];
-      return html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
-        ${command(next)} ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`;
-    },
+    method: "POST",
+    path: clusterPath(alias) + "/abort",
+    isUseful: ({ lastOperation }) => Boolean(lastOperation) && lastOperation.phase !== "done",
+    body: (reason, { lastOperation }) => ({ expectedId: lastOperation.id, expectedPhase: lastOperation.phase }),
+    describe: (result) => html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
+      ${command(/\brun (heliograph .*?|mysql .*?)( again)?$/.exec(result.nextStep)?.[1])}
+      ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`,
   });
 }
 
 export function acknowledge(alias) {
-  open({
+  openWithDryRun({
     title: "Acknowledge the failover of " + alias,
     label: "Acknowledge",
-    form: () => html`<p>The cooldown ends, so that another automatic failover can follow at once.</p>`,
-    run: async ({ reason }) => html`${done("The cooldown has ended.")} ${readinessAfter(await send("POST", clusterPath(alias) + "/acknowledge", undefined, reason))}`,
+    method: "POST",
+    path: clusterPath(alias) + "/acknowledge",
+    describe: (result) => html`${done("The cooldown has ended.")} ${readinessAfter(result)}`,
   });
 }
 
-const durationField = html`<label>Duration, from 1m to 30d <input name="for" value="1h" required autocomplete="off" /></label>`;
 const pausePath = (alias) => (alias ? clusterPath(alias) : "v1") + "/pause";
 const maintenancePath = (alias, server) => clusterPath(alias) + "/maintenance/" + encodeURIComponent(server);
 
 // alias is null for all clusters, here and in resume and submit.
 export function pause(alias) {
-  open({
-    title: "Pause " + (alias ?? "all clusters"),
+  openWithDryRun({
+    title: "Pause automatic failover of " + (alias ?? "all clusters"),
     label: "Pause",
-    form: () => html`<p>A dead master is not failed over automatically until the pause ends. Monitoring and publishing continue.</p>${durationField}`,
-    run: async (values) => {
-      const result = await send("PUT", pausePath(alias), { for: values.for }, values.reason);
-      return done(html`Paused ${until((result.cluster?.monitoring ?? result).pausedUntil)}.`);
-    },
+    method: "PUT",
+    path: pausePath(alias),
+    hasDuration: true,
+    describe: (result) => done(html`Paused ${until((result.cluster?.monitoring ?? result).pausedUntil)}. Monitoring and publishing continue.`),
   });
 }
 
 export function resume(alias) {
-  open({
-    title: "Resume " + (alias ?? "all clusters"),
+  openWithDryRun({
+    title: "Resume automatic failover of " + (alias ?? "all clusters"),
     label: "Resume",
-    form: () => html`<p>The pause ends. If a master is dead, an automatic failover can start at once. ${alias ? "" : "Pauses of single clusters stay."}</p>`,
-    run: async ({ reason }) => {
-      const result = await send("DELETE", pausePath(alias), undefined, reason);
-      return result.cluster?.monitoring.pausedUntil
+    method: "DELETE",
+    path: pausePath(alias),
+    describe: (result) =>
+      result.cluster?.monitoring.pausedUntil
         ? html`<p>${mark("warning")} ${alias} is still paused, because all clusters are. Resume them in the overview.</p>`
-        : html`${done("The pause has ended.")} ${readinessAfter(result)}`;
-    },
+        : html`${done("The pause has ended.")} ${readinessAfter(result)}`,
   });
 }
 
 export function beginMaintenance(alias, server) {
-  open({
+  openWithDryRun({
     title: "Maintenance of " + server,
     label: "Begin maintenance",
-    form: () => html`<p>The server is not promoted, and a master in maintenance is not failed over. Before you stop the server, check that automatic failover is still ready.</p>${durationField}`,
-    run: async (values) => html`${done(server + " is in maintenance.")} ${readinessAfter(await send("PUT", maintenancePath(alias, server), values, values.reason))}`,
+    method: "PUT",
+    path: maintenancePath(alias, server),
+    hasDuration: true,
+    body: (reason) => ({ reason }),
+    describe: (result) => html`${done(server + " is in maintenance.")} ${readinessAfter(result)}`,
   });
 }
 
 export function endMaintenance(alias, server) {
-  open({
+  openWithDryRun({
     title: "End the maintenance of " + server,
     label: "End maintenance",
-    form: () => html`<p>The server counts for automatic failover again.</p>`,
-    run: async ({ reason }) => html`${done("The maintenance has ended.")} ${readinessAfter(await send("DELETE", maintenancePath(alias, server), undefined, reason))}`,
+    method: "DELETE",
+    path: maintenancePath(alias, server),
+    describe: (result) => html`${done("The maintenance has ended.")} ${readinessAfter(result)}`,
   });
 }
 

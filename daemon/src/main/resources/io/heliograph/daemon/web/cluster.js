@@ -80,7 +80,7 @@ function probes(topology) {
   const nodes = [...new Set(topology.servers.flatMap((server) => Object.keys(server.probes)))];
   const cell = (probe) => html`<td>
     ${probe ? (probe.state === "reachable" ? (probe.writable ? "writable" : "read-only") : probe.state.replace("_", " ")) : "not probed"}
-    ${probe ? html`<span class="soft">for ${duration(Math.round(probe.sinceMillis / 1000) * 1000)}</span><p class="soft">${probe.note}</p>` : nothing}
+    ${probe ? html`<span class="soft">for ${duration(probe.sinceMillis)}</span><p class="soft">${probe.note}</p>` : nothing}
   </td>`;
   const rows = topology.servers.map((server) => html`<tr><th scope="row"><code>${server.server}</code></th>${nodes.map((node) => cell(server.probes[node]))}</tr>`);
   return html`<details><summary>What each node sees</summary>${table("Probes", ["Server", ...nodes], rows)}</details>`;
@@ -122,7 +122,7 @@ function operation({ alias, lastOperation: last }, denied) {
   return html`<section id="operation" class="card">
     <div class="bar">
       <h2>${isRunning ? "Running" : "Aborted"} ${last.kind}${isRunning ? ": " + last.phase : ""}</h2>
-      ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last), "small") : nothing}
+      ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last.kind), "small") : nothing}
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
     ${outcome(last)} ${timeline(last.timeline)}
@@ -164,7 +164,7 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
   const canReparent = topology?.monitoring.kind === "mysql";
   return html`<div class="bar">
       <h1>${row.alias} ${verdict(row.health)}</h1>
-      ${canReparent ? html`${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}` : nothing}
+      ${canReparent ? html`<div class="bar">${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}</div>` : nothing}
     </div>
     ${deniedNote(row.denied)} ${condition(cluster, topology)}
     ${topology

@@ -114,13 +114,13 @@ async function refresh() {
     if (!headerData) {
       await get("v1/node"); // one request checks the token: several failed logins at once would soon block this address
     }
-    const [status, overview, more] = await Promise.all([get("v1/status"), get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
+    const [status, overview, more] = await Promise.all([get("v1/status", { limit: 0 }), get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
     result = { status, overview, ...more };
   } catch (e) {
     failure = e;
   }
   // a node that is starting has no clusters to show, but can say what it waits for
-  const starting = failure?.status === 503 && (await Promise.all([get("v1/status"), get("v1/overview", { limit: 0 })]).catch(() => null));
+  const starting = failure?.status === 503 && (await Promise.all([get("v1/status", { limit: 0 }), get("v1/overview", { limit: 0 })]).catch(() => null));
   if (mine !== route) {
     return;
   }

@@ -18,10 +18,13 @@ export function time(value) {
 // The pause of a restored group ends in the year 9999.
 export const until = (value) => (value.startsWith("9999") ? "since the group was restored" : html`until ${time(value)}`);
 
+// For a step of a timeline or an outage, where hundredths of a second matter.
+const preciseDuration = (millis) => (millis < 120000 ? (millis / 1000).toFixed(2) + " s" : duration(millis));
+
 export function duration(millis) {
-  const seconds = millis / 1000;
+  const seconds = Math.round(millis / 1000);
   if (seconds < 120) {
-    return (Number.isInteger(seconds) || seconds >= 10 ? Math.round(seconds) : seconds.toFixed(2)) + " s";
+    return seconds + " s";
   }
   return seconds < 7200 ? Math.round(seconds / 60) + " min" : Math.round(seconds / 3600) + " h";
 }
@@ -83,14 +86,14 @@ export function timeline(steps) {
   const offset = (i) => Date.parse(timed[i].time) - Date.parse(timed[0].time);
   const row = (step, since, gap) => html`<li><span class="number">${since}</span><span class="number soft">${gap}</span><strong>${step.type}</strong><span>${step.text}</span></li>`;
   return html`<ol class="timeline">
-    ${timed.map((step, i) => row(step, duration(offset(i)), i ? "+" + duration(offset(i) - offset(i - 1)) : ""))}
+    ${timed.map((step, i) => row(step, preciseDuration(offset(i)), i ? "+" + preciseDuration(offset(i) - offset(i - 1)) : ""))}
     ${steps.filter((step) => !step.time).map((step) => row(step, "", ""))}
   </ol>`;
 }
 
 // The summary of a switchover or failover.
 export function outcome({ outageMillis, dataLoss }) {
-  return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for <strong>${duration(outageMillis)}</strong>.</p>` : nothing}
+  return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for <strong>${preciseDuration(outageMillis)}</strong>.</p>` : nothing}
   ${dataLoss ? html`<p>${mark("warning")} Data loss: ${dataLoss}</p>` : nothing}`;
 }
 

@@ -5,6 +5,7 @@ import { html, nothing } from "./lit-html.js";
 import { button, change, clusterLink, command, deniedNote, duration, empty, mark, plural, table, time, verdict } from "./parts.js";
 
 const MAX_PAUSES = 3;
+const MAX_WAITING = 10;
 export const HISTORY_LIMIT = 50;
 
 export function signIn(problem, onToken) {
@@ -54,9 +55,21 @@ function clusterTable({ matching, clusters, nodes }) {
   ${matching > clusters.length ? html`<p class="soft">${plural(matching - clusters.length, "more cluster")}. Problems come first; search to find the others.</p>` : nothing}`;
 }
 
+function waitingClusters({ waiting, waitingCount }) {
+  if (!waitingCount) {
+    return nothing;
+  }
+  const more = waitingCount - Math.min(waiting.length, MAX_WAITING);
+  return html`<section id="waiting" class="card">
+    <h2>${plural(waitingCount, "cluster")} without a first master</h2>
+    <p>${waiting.slice(0, MAX_WAITING).join(", ")}${more ? " and " + more.toLocaleString("en") + " more" : ""}: no keys are published yet.</p>
+    ${command("heliograph publish " + waiting[0] + " MASTER")}
+  </section>`;
+}
+
 export function overviewView({ status, overview }, search, onSearch) {
   const { total, matching, denied, pausedUntil } = overview;
-  if (!total) {
+  if (!total && !overview.waitingCount && !search) {
     return html`${status.headline.severity === "ok" ? nothing : headline(status)}
       <h1>Clusters</h1>
       ${empty("No clusters yet", "Register the first one, with its master and replicas:", command("heliograph cluster add orders db1:3306 --server db2:3306 --server db3:3306"))}`;
@@ -68,7 +81,7 @@ export function overviewView({ status, overview }, search, onSearch) {
       ${pausedUntil ? button("Resume all…", denied, () => actions.resume(null)) : button("Pause all…", denied, () => actions.pause(null))}
       ${button("Submit all…", denied, () => actions.submit(null))}
     </div>
-    ${deniedNote(denied)} ${clusterTable(overview)}`;
+    ${deniedNote(denied)} ${matching || !overview.waitingCount ? clusterTable(overview) : nothing} ${waitingClusters(overview)}`;
 }
 
 export function historyView({ history }, alias) {

@@ -3,6 +3,8 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.net.HostPort;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -17,6 +19,9 @@ import org.junit.jupiter.api.Test;
 class PageActionsIT extends ReparentFixture {
 
     private static Page page;
+
+    /** Serves the page; a follower at first. */
+    private HeliographNode node;
 
     @BeforeAll
     static void startBrowser() {
@@ -38,7 +43,8 @@ class PageActionsIT extends ReparentFixture {
                     .until(() -> query(replica, "show tables like 'notes'").equals("notes"));
         }
         configure(Map.of("dataCentres", Map.of(address(1), "dc1", address(2), "dc2", address(3), "dc3")));
-        page.open(group.others(group.awaitLeader()).get(0), "#/clusters/orders");
+        node = group.others(group.awaitLeader()).get(0);
+        page.open(node, "#/clusters/orders");
         page.awaitText(server(3), "replicating");
     }
 
@@ -70,14 +76,18 @@ class PageActionsIT extends ReparentFixture {
 
         page.press("Pause…");
         page.type("for", "soon");
-        page.type("reason", "network work");
-        page.press("//dialog", "Pause");
-        page.awaitText("#dialog-error", "from 1m to 30d");
+        page.awaitText("#plan", "from 1m to 30d");
+        assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
         page.type("for", "2h");
+        page.awaitText("#plan", "The pause of orders would last until");
+        assertThat(topology().at("/monitoring/pausedUntil").isNull())
+                .as("after the dry run")
+                .isTrue();
         page.complete("Pause", "network work", "Paused until");
         assertThat(topology().at("/monitoring/pausedUntil").isTextual()).isTrue();
         page.awaitText("#readiness", "blocked: paused");
         page.press("Resume…");
+        page.awaitText("#plan", "would end", "ready, with the candidate " + address(2));
         page.complete("Resume", "done", "The pause has ended");
         assertThat(topology().at("/monitoring/pausedUntil").isNull()).isTrue();
 
@@ -85,6 +95,10 @@ class PageActionsIT extends ReparentFixture {
         page.press(third, "Maintenance…");
         page.complete("Begin maintenance", "kernel upgrade", "is in maintenance");
         page.awaitText(server(3), "in maintenance", "kernel upgrade");
+        page.press("//*[@data-server = '" + address(2) + "']", "Maintenance…");
+        page.awaitText("#plan", "no replica can be promoted", "stopping " + address(2) + " will block writes");
+        page.inspect("dialog-maintenance");
+        page.press("//dialog", "Cancel");
         page.press("Switchover…");
         chooseCandidate(3);
         page.awaitText("#plan", "blocker", "maintenance");
@@ -123,43 +137,64 @@ class PageActionsIT extends ReparentFixture {
     }
 
     @Test
-    void when_an_automatic_failover_runs_then_it_is_shown_and_can_be_acknowledged_and_aborted() throws Exception {
+    void when_a_resume_triggers_a_failover_then_it_is_shown_and_can_be_acknowledged_and_aborted() throws Exception {
         enableAutoFailover();
         try (Connection second = connect(2);
                 Connection third = connect(3)) {
             blockApplier(second);
             blockApplier(third);
             databases.run(1, "insert into notes values ()");
+            page.press("Overview");
+            page.press("Pause all…");
+            page.complete("Pause", "test", "Paused until");
+            page.press("Resume all…");
+            page.awaitText("#plan", "would end");
+            page.type("reason", "test");
             databases.server(1).stop();
+            // only the clock tells when the failover delay is over
+            await().atMost(SOON).untilAsserted(() -> assertThat(
+                            node.delete("/v1/pause?dryRun=true").orThrow().toString())
+                    .contains("trigger"));
+            page.press("//dialog", "Resume");
+            page.awaitText("#dialog-error", "nothing was changed");
+            page.awaitText("[data-cluster=orders]", "dead-master", "blocked: paused");
+            page.awaitText("#plan", "orders: The master is dead");
+            page.inspect("dialog-resume");
+            page.complete("Resume", "test", "The pause has ended");
+            page.press("orders");
 
             page.awaitText("#operation", "Running failover: demoting", "blocked");
             page.awaitText(server(1), "unreachable");
             page.awaitText("#condition", "The keys are empty");
             page.inspect("cluster-failover");
+            page.press("Abort…");
+            page.awaitText(
+                    "#plan", "would end before it has made a master writable", "keys would stay empty", "cooldown");
+            page.type("reason", "too slow");
         }
         // both replicas lagged, so that the preference does not decide
         await("the promotion").atMost(SOON).until(() -> master() != 1);
         int promoted = master();
         page.awaitText(server(promoted), "Master", "writable");
+        page.awaitText("#operation", "repointing");
+        page.press("//dialog", "Abort");
+        page.awaitText("#dialog-error", "nothing was aborted");
+        page.awaitText("#plan", address(promoted));
+        page.press("//dialog", "Cancel");
         page.awaitText(".change", "Failover", "Writes stopped for");
         page.awaitText("#readiness", "blocked: cooldown");
         assertThat(page.text("main")).contains("cooldown until 20").doesNotContainPattern("T[0-9:.]+Z");
         page.inspect("cluster-blocked");
 
         page.press("Acknowledge…");
+        page.awaitText("#plan", "The cooldown would end");
         page.complete("Acknowledge", "cause known", "The cooldown has ended");
         assertThat(topology().at("/monitoring/cooldownUntil").isNull()).isTrue();
 
         page.press("Abort…"); // it waits to repoint the old master
+        page.awaitText("#plan", "neither repointed nor fenced");
         page.complete("Abort", "the old master is gone", "Aborted.", address(promoted) + " accepts writes");
         assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
-
-        page.press("Overview");
-        page.press("Pause all…");
-        page.complete("Pause", "test", "Paused until");
-        page.press("Resume all…");
-        page.complete("Resume", "test", "The pause has ended");
-        assertThat(topology().at("/monitoring/pausedUntil").isNull()).isTrue();
     }
 
     private static void blockApplier(Connection replica) throws SQLException {
@@ -169,7 +204,7 @@ class PageActionsIT extends ReparentFixture {
     }
 
     @Test
-    void when_a_failover_could_lose_data_then_the_operator_must_force_it() throws Exception {
+    void when_the_leader_changes_during_a_forced_failover_then_the_dialog_still_shows_the_outcome() throws Exception {
         databases.run(3, "insert into notes values (77)");
         page.awaitText(server(3), "errant-transactions", "Errant 0-3:");
         databases.server(3).stop();
@@ -189,14 +224,37 @@ class PageActionsIT extends ReparentFixture {
             page.browser().click("//dialog//input[@type = 'checkbox']");
             page.awaitText("#plan", "The dry run passed: " + address(2), "You override", "possible-data-loss");
             page.type("reason", "both are lost");
+            node.post("/v1/leader", Map.of("to", node.id())).orThrow();
             page.press("//dialog", "Start failover");
 
             page.awaitText("dialog [data-phase=running] .timeline", "started");
-            await("the end of the request").atMost(SOON).until(() -> group.others(group.awaitLeader()).stream()
-                    .anyMatch(node -> node.log().contains("; reason: both are lost")));
-            assertThat(page.count("dialog [data-phase=running]")).isEqualTo(1);
+            await("the end of the request").atMost(SOON).until(() -> node.log().contains("; reason: both are lost"));
+            assertThat(group.awaitLeader()).isSameAs(node);
+            node.kill9();
+            page.awaitText("dialog [data-phase=running]", "started", "This node does not respond");
+            group.awaitLeaderAmong(group.others(node));
         }
+        node.start();
         page.awaitText("dialog [data-phase=done]", address(2) + " is the master", "Writes stopped for");
         assertThat(query(2, "select @@global.read_only")).isEqualTo("0");
+    }
+
+    @Test
+    void when_a_replica_has_an_intermediate_master_then_it_is_drawn_below_it() throws Exception {
+        HostPort source = HostPort.parse(address(2));
+        databases.run(
+                3,
+                "stop slave",
+                "change master to master_host = '" + source.host() + "', master_port = " + source.port(),
+                "start slave");
+
+        page.awaitText(".tier:nth-of-type(3) " + server(3), "Source " + address(2), "replicating");
+        page.awaitText(".tier:nth-of-type(2) " + server(2), "Source " + address(1));
+        assertThat(page.count(".diagram path.receiving")).isEqualTo(2);
+
+        databases.run(3, "stop slave io_thread");
+        page.awaitText(server(3), "replication-stopped");
+        assertThat(page.count(".diagram path.stopped")).isEqualTo(1);
+        page.inspect("cluster-chain");
     }
 }

@@ -226,6 +226,9 @@ class PageIT {
             page.awaitText("main", "No clusters yet", "heliograph cluster add");
             page.inspect("overview-empty");
 
+            node.put("/v1/clusters/later/declaration", Map.of()).orThrow();
+            page.awaitText("#waiting", "1 cluster without a first master", "heliograph publish later MASTER");
+
             IntStream.range(0, 1_000).parallel().forEach(i -> node.put(
                             "/v1/clusters/many-" + i, Map.of("master", "127.0.0.50:" + (10_000 + i)))
                     .orThrow());

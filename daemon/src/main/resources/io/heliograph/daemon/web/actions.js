@@ -30,7 +30,7 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
       state.update({ phase: "done", result: await run(values) });
     } catch (problem) {
       // an invalid field, or a missing leader, has changed nothing, so that the operator can try again
-      const isOutdated = problem.status === 409 && !problem.body.timeline && onConflict;
+      const isOutdated = problem.status === 409 && !problem.body.timeline && !problem.body.actual && onConflict;
       state.update({ phase: problem.status === 400 || problem.status === 503 || isOutdated ? "form" : "done", problem });
       if (isOutdated) {
         onConflict();
@@ -53,16 +53,22 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
       ${state.phase === "form" ? html`<button class="primary" ?disabled=${!isReady()}>${label}</button>` : nothing}
     </div>
   </form>`;
+  // a hidden or disabled control would lose the focus
+  const focus = () => element.querySelector(state.phase === "form" ? "input:not([type=checkbox])" : ".end button").focus();
   state.update = (change) => {
     Object.assign(state, change);
     if (current === state) {
       render(template(), element);
+      if (change?.phase) {
+        focus();
+      }
     }
   };
   current = state;
   render(nothing, element); // discards the input of the previous dialog
   state.update();
   element.showModal();
+  focus();
   return state;
 }
 
@@ -73,8 +79,12 @@ function failure({ status, message, body }) {
 
 const done = (text) => html`<p>${mark("ok")} ${text}</p>`;
 
-const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.message}</p>
-  ${problem.status === 400 ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
+// A node runs one dry run at a time for a token and cluster, and that of a closed dialog may not have ended.
+let lastDryRun = Promise.resolve();
+const sendDryRun = (...request) => (lastDryRun = lastDryRun.catch(() => {}).then(() => send(...request)));
+
+const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.message.replace("the field for ", "the duration ")}</p>
+  ${problem.status === 400 || problem.status === 409 ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
 
 // Opens a dialog for a request whose dry run responds with a list of effects.
 //   hasDuration: whether the request has the field "for"
@@ -85,7 +95,7 @@ function openWithDryRun({ title, label, method, path, hasDuration = false, body 
   let duration = hasDuration ? "1h" : undefined;
   let attempt = null; // the newest dry run: its plan or problem, once it has ended
 
-  const requestPlan = () => (method === "DELETE" ? send(method, path + "?dryRun=true") : send(method, path, { for: duration, dryRun: true }));
+  const requestPlan = () => (method === "DELETE" ? sendDryRun(method, path + "?dryRun=true") : sendDryRun(method, path, { for: duration, dryRun: true }));
 
   async function dryRun(delayMs = 0) {
     const mine = (attempt = {});
@@ -122,7 +132,7 @@ function openWithDryRun({ title, label, method, path, hasDuration = false, body 
   const dialog = open({
     title,
     label,
-    form: () => html`${hasDuration ? html`<label>Duration, from 1m to 30d <input name="for" value="1h" required autocomplete="off" @input=${onDuration} /></label>` : nothing}
+    form: () => html`${hasDuration ? html`<label>Duration, such as 90m or 2h <input name="for" value="1h" required autocomplete="off" @input=${onDuration} /></label>` : nothing}
       <div id="plan" class="stack" role="status">${planned()}</div>`,
     isReady: () => Boolean(attempt?.plan) && isUseful(attempt.plan),
     run,
@@ -157,12 +167,12 @@ export function reparent(topology, kind) {
 
   const options = () => (ignored.size === 0 ? {} : isFailover ? { force: true } : { ignore: [...ignored] });
 
-  // The options are disabled meanwhile, because a node runs one dry run at a time for a token and cluster.
+  // The options are disabled meanwhile, so that they match the plan.
   async function dryRun() {
     [plan, problem, isChecking] = [null, null, true];
     dialog.update();
     try {
-      plan = await send("POST", path + "/" + kind, { candidate, expected: topology.master, dryRun: true, ...options() });
+      plan = await sendDryRun("POST", path + "/" + kind, { candidate, expected: topology.master, dryRun: true, ...options() });
       // the dialog has a checkbox in place of the command's option
       plan.blockers.forEach((blocker) => (blocker.message = blocker.message.replace(/; to proceed anyway, add --.*/, "")));
       unforced = ignored.size ? unforced : plan.blockers;
@@ -200,13 +210,13 @@ export function reparent(topology, kind) {
     if (!plan) {
       return problem ? dryRunFailure(problem, dryRun) : html`<p>Running a dry run…</p>`;
     } else if (plan.blockers.length) {
-      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(plan.blockers)}`;
+      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}${ignored.has("force") ? " that cannot be overridden" : ""}:</p>${blockers(plan.blockers)}`;
     }
     const overridden = ignored.size ? unforced : [];
-    return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> is promoted in place of <code>${plan.from}</code>.</p>
+    return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> would be promoted in place of <code>${plan.from}</code>.</p>
       ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
       ${plan.lostTransactions > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(plan.lostTransactions, "transaction")}.</p>` : nothing}
-      <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes pause briefly, and the other servers are repointed."}</p>`;
+      <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes would pause briefly, and the other servers would be repointed."}</p>`;
   }
 
   const pollOperation = async () => {

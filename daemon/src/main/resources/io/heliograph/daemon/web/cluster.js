@@ -86,8 +86,9 @@ function probes(topology) {
   return html`<details><summary>What each node sees</summary>${table("Probes", ["Server", ...nodes], rows)}</details>`;
 }
 
-function readiness(row, { alias, monitoring, readiness, message }) {
+function readiness(overview, row, { alias, monitoring, readiness, message }) {
   const { pausedUntil, cooldownUntil } = monitoring;
+  const hasOwnPause = pausedUntil && pausedUntil !== overview.pausedUntil; // the API gives the later of the two
   const would = readiness?.automatic ? "The leader would" : "If it were on, the leader would";
   const isBlockedBy = (name) => readiness?.blockers?.some((blocker) => blocker.name === name);
   // the condition can quote the blocker
@@ -96,9 +97,11 @@ function readiness(row, { alias, monitoring, readiness, message }) {
     <div class="bar">
       <h2>Automatic failover ${verdict(row.failover)}</h2>
       ${cooldownUntil ? button("Acknowledge…", row.denied, () => actions.acknowledge(alias), "small") : nothing}
-      ${pausedUntil ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
+      ${overview.pausedUntil ? button("Resume all…", overview.denied, () => actions.resume(null), "small") : nothing}
+      ${hasOwnPause ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
     </div>
-    ${pausedUntil && !isBlockedBy("paused") ? html`<p>Paused ${until(pausedUntil)}.</p>` : nothing}
+    ${overview.pausedUntil ? html`<p>All clusters are paused ${until(overview.pausedUntil)}.</p>` : nothing}
+    ${hasOwnPause && !isBlockedBy("paused") ? html`<p>Paused ${until(pausedUntil)}.</p>` : nothing}
     ${cooldownUntil && !isBlockedBy("cooldown") ? html`<p>In cooldown ${until(cooldownUntil)}.</p>` : nothing}
     ${!readiness
       ? html`<p>This node has no assessment.</p>`
@@ -125,6 +128,7 @@ function operation({ alias, lastOperation: last }, denied) {
       ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last.kind), "small") : nothing}
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
+    ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted. The remaining servers are fenced and repointed as soon as they respond; an abort would prevent that.</p>` : nothing}
     ${outcome(last)} ${timeline(last.timeline)}
   </section>`;
 }
@@ -168,7 +172,7 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
     </div>
     ${deniedNote(row.denied)} ${condition(cluster, topology)}
     ${topology
-      ? html`${operation(topology, row.denied)} ${canReparent ? readiness(row, topology) : nothing}
+      ? html`${operation(topology, row.denied)} ${canReparent ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>
           ${diagram(topology, row.denied)} ${probes(topology)}`
       : empty("Not monitored", html`Heliograph only publishes the master, <code>${row.master}</code>. To see replication here, name the replicas:`, command(`heliograph cluster add ${row.alias} ${row.master} --discover`))}

@@ -96,6 +96,7 @@ function draw() {
     document.getElementById("page")
   );
   drawArrows();
+  document.querySelector(".sign-in input")?.focus();
 }
 
 // A load for an earlier route or token is left to finish, and its result is dropped.

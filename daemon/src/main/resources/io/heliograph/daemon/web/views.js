@@ -19,12 +19,13 @@ export function signIn(problem, onToken) {
     <label>Token <input name="token" type="password" required pattern="\\s*[!-~]+\\s*" autocomplete="off" autofocus /></label>
     ${problem ? html`<p class="critical" role="alert">${problem}</p>` : nothing}
     <button class="primary">Sign in</button>
-    <p class="soft"><code>heliograph init</code> put tokens into the <code>cli</code> subdirectory. An administrator can create another:</p>
+    <p class="soft">Use a file <code>cli/*.token</code> that <code>heliograph init</code> has written, or ask an administrator to run:</p>
     ${command("heliograph token create on-call --role write")}
   </form>`;
 }
 
-export function headline({ headline: { severity, text, advice, command: next }, others, pauses }) {
+export function headline({ headline: { severity, text, advice, command: next }, others, pauses: allPauses }) {
+  const pauses = allPauses.filter((pause) => !advice.includes(pause.split(";")[0])); // the advice can quote one
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
   return html`<section id="headline" class="banner ${severity}" role="status">
     <p class="title">${mark(severity)} ${text}</p>
@@ -39,7 +40,7 @@ function clusterRow(cluster) {
     <th scope="row">${clusterLink(cluster.alias)}</th>
     <td>${verdict(cluster.health)}</td>
     <td data-label="Master"><code>${cluster.master}</code></td>
-    <td data-label="Replicas" class="number">${cluster.replicas ?? "–"}</td>
+    <td data-label="Replicas" class="number">${(cluster.replicating ?? cluster.replicas) === cluster.replicas ? (cluster.replicas ?? "–") : `${cluster.replicating} of ${cluster.replicas} replicating`}</td>
     <td data-label="Lag" class="number">${cluster.lagSeconds === null ? "–" : duration(cluster.lagSeconds * 1000)}</td>
     <td data-label="Failover">${verdict(cluster.failover)}</td>
     ${cluster.delivery.map((node) => html`<td data-label=${node.node} data-node=${node.node}>${verdict(node)}</td>`)}

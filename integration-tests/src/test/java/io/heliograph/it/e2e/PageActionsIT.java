@@ -110,9 +110,6 @@ class PageActionsIT extends ReparentFixture {
         assertThat(topology().at("/monitoring/maintenance")).isEmpty();
 
         awaitReady(2);
-        assertThat(switchover(Map.of("expected", address(2))).status())
-                .as("with an outdated plan")
-                .isEqualTo(409);
         try (WritingApplication application = application()) {
             application.awaitWrites(5);
             page.press("Switchover…");
@@ -124,6 +121,7 @@ class PageActionsIT extends ReparentFixture {
             application.stop();
             assertThat(application.missingOn(2)).isEmpty();
         }
+        assertThat(page.text(":focus")).isEqualTo("Close");
         page.inspect("dialog-done");
         page.press("//dialog", "Close");
         assertThat(query(3, "select @@global.read_only")).isEqualTo("0");
@@ -147,6 +145,10 @@ class PageActionsIT extends ReparentFixture {
             page.press("Overview");
             page.press("Pause all…");
             page.complete("Pause", "test", "Paused until");
+            page.press("orders");
+            page.awaitText("#readiness", "All clusters are paused", "Resume all…");
+            page.press("Overview");
+            page.awaitText("[data-cluster=orders]", "blocked: paused");
             page.press("Resume all…");
             page.awaitText("#plan", "would end");
             page.type("reason", "test");
@@ -220,6 +222,7 @@ class PageActionsIT extends ReparentFixture {
 
             page.press("Failover…");
             page.awaitText("#plan", "possible-data-loss");
+            assertThat(page.count("[name=reason]:focus")).isEqualTo(1);
             assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
             page.browser().click("//dialog//input[@type = 'checkbox']");
             page.awaitText("#plan", "The dry run passed: " + address(2), "You override", "possible-data-loss");
@@ -256,5 +259,20 @@ class PageActionsIT extends ReparentFixture {
         page.awaitText(server(3), "replication-stopped");
         assertThat(page.count(".diagram path.stopped")).isEqualTo(1);
         page.inspect("cluster-chain");
+        page.press("Overview");
+        page.awaitText("[data-cluster=orders]", "1 of 2 replicating");
+    }
+
+    @Test
+    void when_the_master_changes_after_the_dry_run_then_the_dialog_starts_no_second_switchover() {
+        page.press("Switchover…");
+        chooseCandidate(3);
+        page.awaitText("#plan", "The dry run passed: " + address(3));
+        switchover(Map.of("candidate", address(2))).orThrow();
+        page.awaitText(server(2), "Master");
+
+        page.confirm("Start switchover", "too late", "the master of orders is now " + address(2));
+
+        assertThat(master()).isEqualTo(2);
     }
 }

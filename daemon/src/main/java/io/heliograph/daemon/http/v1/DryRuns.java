@@ -41,6 +41,7 @@ public record DryRuns(LocalNode node, Topology topology) {
 
     private static final Set<Blocker.Kind> DESCRIBED_ELSEWHERE = Set.of(Blocker.Kind.PAUSED, Blocker.Kind.COOLDOWN);
 
+    private static final String BLOCKED = "Automatic failover would be blocked: ";
     private static final String CANNOT_ASSESS = "this node has no login, or has not probed every server yet";
 
     /** @param severity null for an effect that is neither good nor bad */
@@ -114,7 +115,7 @@ public record DryRuns(LocalNode node, Topology topology) {
                             Severity.WARNING,
                             "The group was restored from a snapshot: check that each published master is the real one before the pause ends"));
         }
-        effects.add(new Effect(null, "Automatic failover is on for " + count(automatic.size())));
+        effects.add(new Effect(null, "This concerns " + count(automatic.size()) + " with automatic failover"));
         if (!isInEffect(run.after().pausedUntil())) {
             warnIfAny(
                     effects,
@@ -267,12 +268,15 @@ public record DryRuns(LocalNode node, Topology topology) {
                     "Automatic failover would be ready, with the candidate " + ready.candidate()));
             ready.warnings().forEach(warning -> effects.add(new Effect(Severity.WARNING, "Warning: " + warning)));
         } else if (readiness instanceof Readiness.Blocked blocked) {
-            blocked.blockers().stream()
-                    .filter(each -> !DESCRIBED_ELSEWHERE.contains(each.kind()))
-                    .forEach(each -> effects.add(
-                            each.kind() == Blocker.Kind.WRITES_BLOCKED
-                                    ? new Effect(Severity.CRITICAL, "Warning: " + each.message())
-                                    : blocked(each.message())));
+            String prefix = BLOCKED;
+            for (Blocker blocker : blocked.blockers()) {
+                if (blocker.kind() == Blocker.Kind.WRITES_BLOCKED) {
+                    effects.add(new Effect(Severity.CRITICAL, "Warning: " + blocker.message()));
+                } else if (!DESCRIBED_ELSEWHERE.contains(blocker.kind())) {
+                    effects.add(new Effect(Severity.WARNING, prefix + blocker.message()));
+                    prefix = "Also: ";
+                }
+            }
         } else {
             effects.add(new Effect(Severity.WARNING, "The effect on automatic failover is unknown: " + CANNOT_ASSESS));
         }
@@ -280,7 +284,7 @@ public record DryRuns(LocalNode node, Topology topology) {
     }
 
     private static Effect blocked(String cause) {
-        return new Effect(Severity.WARNING, "Automatic failover would be blocked: " + cause);
+        return new Effect(Severity.WARNING, BLOCKED + cause);
     }
 
     private static boolean isInEffect(long until) {

@@ -231,6 +231,11 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         HostPort master = cluster.master().address();
         Monitoring monitoring = cluster.monitoringOrNull();
         ClusterStatus status = topology.status(cluster.alias()).orElse(null);
+        List<Integer> knownLags = lags.getOrDefault(cluster.alias(), Map.of()).values().stream()
+                .filter(seconds -> seconds >= 0)
+                .toList();
+        // only MySQL and MariaDB have a readiness, and only after every server has been probed
+        boolean isProbed = status != null && status.readiness() != null && lags.containsKey(cluster.alias());
         ObjectNode json = Json.object()
                 .put("alias", cluster.alias())
                 .put("master", master.toString())
@@ -242,12 +247,10 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                                 : Long.valueOf(monitoring.servers().stream()
                                         .filter(server -> !server.equals(master))
                                         .count()))
+                .put("replicating", isProbed ? Integer.valueOf(knownLags.size()) : null)
                 .put(
                         "lagSeconds",
-                        lags.getOrDefault(cluster.alias(), Map.of()).values().stream()
-                                .filter(seconds -> seconds >= 0)
-                                .max(Comparator.naturalOrder())
-                                .orElse(null));
+                        knownLags.stream().max(Comparator.naturalOrder()).orElse(null));
         json.set("health", health(row, status).json());
         json.set("failover", failover(cluster, status).json());
         ArrayNode delivery = json.putArray("delivery");

@@ -104,8 +104,9 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         HostPort master = cluster.master().address();
         HostPort expected = Fields.optionalAddress(body, "expected").orElse(master);
         if (!expected.equals(master)) {
-            throw HttpProblem.conflict(
-                    "the master of " + alias + " is " + master + ", not " + expected + "; repeat the dry run");
+            return CompletableFuture.completedFuture(ProblemKind.CONFLICT.response(
+                    "nothing was changed, because the master of " + alias + " is now " + master + ", not " + expected,
+                    Json.object().put("actual", master.toString())));
         }
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
         long maxLost = Fields.number(body, "maxLostTransactions", 0).orElse(Long.MAX_VALUE);

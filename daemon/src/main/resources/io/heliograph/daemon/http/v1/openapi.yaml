@@ -1007,6 +1007,7 @@ components:
               master: { $ref: "#/components/schemas/HostPort" }
               denied: { description: Why the caller may not change this cluster; null if it may., type: [string, "null"] }
               replicas: { description: Number of monitored replicas; null for an unmonitored cluster., type: [integer, "null"] }
+              replicating: { description: "Number of those that reported their lag to this node in the last ten seconds; null for PostgreSQL, and until it has probed all.", type: [integer, "null"] }
               lagSeconds: { description: The highest replication lag that this node knows., type: [integer, "null"] }
               health: { $ref: "#/components/schemas/Verdict" }
               failover: { description: Readiness for an automatic failover., $ref: "#/components/schemas/Verdict" }
@@ -1033,7 +1034,7 @@ components:
                         additionalProperties: false
                   required: [node, severity, state, stores]
                   additionalProperties: false
-            required: [alias, master, denied, replicas, lagSeconds, health, failover, delivery]
+            required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, delivery]
             additionalProperties: false
       required: [total, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false

@@ -198,7 +198,7 @@ class DryRunsTest {
     @Test
     void when_automatic_failover_is_off_then_a_dry_run_does_not_call_it_ready() {
         assertThat(effects("PUT", maintenance(two))).contains("is off").doesNotContain("ready");
-        assertThat(effects("PUT", "/v1/pause")).contains("on for 0 clusters");
+        assertThat(effects("PUT", "/v1/pause")).contains("concerns 0 clusters");
     }
 
     @Test

@@ -143,7 +143,11 @@ public record Assessment(
                         "heliograph resume" + (isOwn ? " " + cluster.alias() : "")));
     }
 
-    /** Why an automatic failover must not replace the master, even if it has begun. */
+    /**
+     * Why an automatic failover must not replace the master, even if it has begun; empty if it may.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
     public static List<Blocker> protectionOfMaster(RegisteredCluster cluster, long millis) {
         HostPort master = cluster.master().address();
         FailoverRestrictions restrictions = cluster.restrictions();

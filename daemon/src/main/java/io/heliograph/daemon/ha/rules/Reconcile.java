@@ -124,7 +124,11 @@ public final class Reconcile {
         return new AckState(verified, List.copyOf(excluded), List.copyOf(restarting));
     }
 
-    /** Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only. */
+    /**
+     * Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
     public static RegisteredCluster afterExclusions(
             RegisteredCluster cluster, Map<HostPort, ProbeResult> view, long millis) {
         AckState acks = cluster.acks();

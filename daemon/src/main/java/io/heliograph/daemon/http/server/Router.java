@@ -124,6 +124,7 @@ public final class Router {
         return add(method, pattern, access, handler);
     }
 
+    /** As {@link #addAsync(String, String, AsyncHandler)}, for a {@link DryRunHandler}. */
     public Router addWithDryRun(String method, String pattern, DryRunHandler handler) {
         return add(method, pattern, handler);
     }

@@ -155,6 +155,16 @@ class DryRunsTest {
     }
 
     @Test
+    void when_a_replica_is_down_then_the_dry_run_warns_against_maintenance_of_the_other() {
+        enableAutoFailover();
+
+        three.down();
+
+        eventually(() -> assertThat(effects("PUT", maintenance(two)))
+                .contains("no replica can be promoted", "stopping " + two.address() + " will block writes"));
+    }
+
+    @Test
     void when_the_failover_delay_is_not_over_then_an_unreachable_master_is_still_reported() {
         enableAutoFailover();
         call("PATCH", ORDERS, "{'failoverDelay':'10m'}");

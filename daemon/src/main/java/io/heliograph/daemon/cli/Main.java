@@ -220,7 +220,7 @@ public final class Main extends ClientCommand {
     private static int invalidUsage(ParameterException failure, Console console) {
         CommandLine command = failure.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
-        // picocli reports a missing required option first, although a mistyped or retired one is often the cause
+        // picocli reports a missing required option first, although a mistyped one is often the cause
         String message = command.getUnmatchedArguments().stream()
                 .findFirst()
                 .flatMap(word -> suggestion(command.getCommandSpec(), word.split("=", 2)[0]))
@@ -232,23 +232,24 @@ public final class Main extends ClientCommand {
 
     /** The error message for an argument that {@code command} does not know; empty if there is nothing to suggest. */
     private static Optional<String> suggestion(CommandSpec command, String word) {
-        String path = command.qualifiedName()
-                .substring(command.root().name().length())
-                .strip();
-        return RetiredCommands.advice(path, word)
-                .or(() -> Optional.of("unexpected argument '" + word + "'; did you mean '--candidate " + word + "'?")
-                        .filter(unused -> path.equals("switchover") && word.contains(":")))
-                .or(() -> word.startsWith("-")
-                        ? Suggestion.nearest(
-                                        Stream.concat(
-                                                        command.optionsMap().keySet().stream(),
-                                                        command.negatedOptionsMap().keySet().stream())
-                                                .filter(option -> option.startsWith("--"))
-                                                .toList(),
-                                        word)
-                                .map(option -> "unknown option '" + word + "'; did you mean '" + option + "'?")
-                        : similarCommand(command, word)
-                                .map(similar -> "unknown command '" + word + "'; did you mean '" + similar + "'?"));
+        if (word.startsWith("-")) {
+            List<String> options = Stream.concat(
+                            command.optionsMap().keySet().stream(), command.negatedOptionsMap().keySet().stream())
+                    .filter(option -> option.startsWith("--"))
+                    .toList();
+            return Suggestion.nearest(options, word)
+                    .map(option -> "unknown option '" + word + "'; did you mean '" + option + "'?");
+        }
+        if (command.name().equals("failover")) {
+            return Optional.of(
+                    "failover promotes a replica and takes no MASTER; to publish a master, use 'heliograph publish ALIAS"
+                            + " MASTER'; to choose the replica, use --candidate");
+        }
+        if (command.name().equals("switchover") && word.contains(":")) {
+            return Optional.of("unexpected argument '" + word + "'; did you mean '--candidate " + word + "'?");
+        }
+        return similarCommand(command, word)
+                .map(similar -> "unknown command '" + word + "'; did you mean '" + similar + "'?");
     }
 
     /** Finds {@code cluster list} for {@code cluster lsit} and for {@code list}, and {@code failover} for {@code cluster failover}. */

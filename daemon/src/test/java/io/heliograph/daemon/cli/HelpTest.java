@@ -84,17 +84,10 @@ class HelpTest {
             failover orders --canidate db2:1         | did you mean '--candidate'?
             cluster configure a --no-autofailover    | did you mean '--no-auto-failover'?
             switchover orders db2:1                  | did you mean '--candidate db2:1'?
-                    pause --fro 2h                           | did you mean '--for'?
-            failovers                                | use 'heliograph history'
-            cluster set orders db1:1                 | 'heliograph publish'
-            cluster switch orders --any              | use 'heliograph switchover'
-            cluster watch orders db1:1 --failover    | 'heliograph cluster configure'
-            cluster configure orders --may-lose=5s   | use --max-data-loss
-            switchover orders --to db2:1             | use --candidate
-            pause --end                              | use 'heliograph resume'
-            init --cluster production dc1=10.0.1.5   | use --group
+            pause --fro 2h                           | did you mean '--for'?
+            failovers                                | did you mean 'heliograph failover'?
             """)
-    void when_a_word_is_mistyped_or_retired_then_the_error_suggests_the_right_one(String line, String suggestion) {
+    void when_a_word_is_mistyped_then_the_error_suggests_the_right_one(String line, String suggestion) {
         Run.of(line.split(" ")).expectFailure(ExitCodes.USAGE, suggestion);
     }
 }

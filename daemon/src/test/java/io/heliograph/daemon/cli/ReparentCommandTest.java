@@ -184,7 +184,6 @@ class ReparentCommandTest {
                 "db2:3306",
                 "db2:3306 --yes",
                 "--yes --force db2:3306",
-                "--register db2:3306",
                 "db2:3306 --expected db1:3306 --wait all"
             })
     void when_failover_is_given_a_master_then_nothing_is_sent_and_the_error_names_publish(String arguments) {

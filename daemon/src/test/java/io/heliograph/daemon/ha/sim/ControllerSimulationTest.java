@@ -34,18 +34,11 @@ class ControllerSimulationTest {
     }
 
     /**
-     * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history;
-     * {@link ReportedDefectsTest} has the first seven as fixed scenarios.
+     * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history,
+     * so a seed stays here only until its defect has a scenario, as in {@link ReportedDefectsTest}.
      */
     @ParameterizedTest(name = "{1}")
     @CsvSource({
-        "47, a replica is down before the master dies",
-        "14, the master is in maintenance",
-        "572, a replica that cannot be promoted is ahead",
-        "501, the master runs out of connections",
-        "17, the operator promotes a replica",
-        "5, the leader starts after the master has died",
-        "156, the wall clock steps",
         "2144, the old master returns while the promotion fails",
         "7660, the blocker of a failover keeps changing",
         "2763, a self-fence turns semi-sync off",

@@ -180,11 +180,7 @@ class ReparentCommandTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {
-                "db2:3306",
-                "db2:3306 --yes",
-                "--yes --force db2:3306",
-                "db2:3306 --expected db1:3306 --wait all"
+            strings = {"db2:3306", "db2:3306 --yes", "--yes --force db2:3306", "db2:3306 --expected db1:3306 --wait all"
             })
     void when_failover_is_given_a_master_then_nothing_is_sent_and_the_error_names_publish(String arguments) {
         run("failover orders " + arguments).expectFailure(ExitCodes.USAGE, "heliograph publish ALIAS MASTER");

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs real daemons under load, injects faults, and checks that no acknowledged write is lost.
 #
-#   integration-tests/faults.sh [--seed N] [--minutes M] [--nodes 3|5] [--faults LIST] [--loopback] [--keep] [--no-build]
+#   integration-tests/faults.sh [--seed N] [--minutes M] [--nodes 3|5] [--faults LIST] [--loopback] [--logs DIRECTORY] [--keep]
+#                               [--no-build]
 #
 #   --seed N       seed of faults and writes; random by default, and printed on the first line. The same seed draws the
 #                  same plan, but thread and network timing differ between runs
@@ -13,7 +14,8 @@
 #                  need a C compiler
 #   --loopback     do not use network namespaces; links are then only cut in both directions. This is the default without
 #                  root, ip or nft
-#   --keep         keep history, nemesis log, daemon logs and data after a successful run, too
+#   --logs D       write history, nemesis log, daemon logs and data below this directory; default: $TMPDIR or /tmp
+#   --keep         keep them after a successful run, too
 #   --no-build     use the existing distribution and test classes
 #
 # The last line reads "acknowledged=… unknown=… lost=0 divergent=0 faults=… store-views=… longest-unavailable=…s"; the
@@ -28,6 +30,7 @@ distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
+logs="${TMPDIR:-/tmp}"
 nodes=3
 faults=
 loopback=no
@@ -48,11 +51,12 @@ while [ $# -gt 0 ]; do
     --minutes) value_of "$1" $# && minutes="$2" && shift ;;
     --nodes) value_of "$1" $# && nodes="$2" && shift ;;
     --faults) value_of "$1" $# && faults="$2" && shift ;;
+    --logs) value_of "$1" $# && logs="$(realpath -m "$2")" && shift ;;
     --loopback) loopback=yes ;;
     --keep) keep=true ;;
     --no-build) build=no ;;
     -h | --help)
-      sed -n '2,23s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; see --help" ;;
@@ -96,7 +100,7 @@ if ! "${CC:-cc}" -shared -fPIC -O2 -o "$library" "$here/src/test/native/faults.c
   echo "disks and clocks: skipped: needs a C compiler"
   library=
 fi
-directory="$(mktemp -d "${TMPDIR:-/tmp}/heliograph-faults-$seed.XXXXXX")"
+mkdir -p "$logs" && directory="$(mktemp -d "$logs/heliograph-faults-$seed.XXXXXX")" || fail "cannot create a directory in $logs"
 [ -z "$faults" ] || options+=(--faults "$faults")
 cd "$here" || exit 2
 run_in_hub "$java" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" "-Dheliograph.faults.library=$library" \

@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# Installs missing servers for the integration tests.
+# Installs the servers and tools that the integration tests need.
 #
-#   integration-tests/install-servers.sh
+#   integration-tests/install-servers.sh [NAME...]
 #
-# Keeps servers that are installed already, so a second run is quick. Unpacks Consul, MySQL, promtool and Kubernetes into
-# integration-tests/.servers; the others are Debian packages and need root, or sudo without a password. If a server cannot be installed,
-# its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
+#   NAME  consul, zookeeper, mariadb, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, chromium, haproxy, pgbouncer, promtool,
+#         openssl, curl, jq, cc, namespaces (ip and nft), or packaging (what a release needs); all of them by default
+#
+# Keeps what is installed already, so a second run is quick. Unpacks Consul, MySQL, promtool and Kubernetes into
+# integration-tests/.servers; MySQL 8 and Kubernetes need micromamba. The others are Debian packages and need root, or sudo without a
+# password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -29,15 +32,8 @@ is_debian() { has apt-get && has dpkg && [ -r /etc/os-release ] && (. /etc/os-re
 
 # --- installed servers; the tests search the same places in the same order -----------------------------------------
 
-have_consul() { [ -x "${CONSUL:-}" ] || [ -x "$servers/bin/consul" ] || has consul; }
-
-have_zookeeper() { [ -n "${ZOOKEEPER_CLASSPATH:-}" ] || [ -r /usr/share/java/zookeeper.jar ]; }
-
-have_mariadb() { { [ -x "${MARIADBD:-}" ] || has mariadbd; } && { [ -x "${MARIADB_INSTALL_DB:-}" ] || has mariadb-install-db; }; }
-
-have_mysql() { [ -x "${MYSQLD:-}" ] || [ -x "$servers/bin/mysqld-9" ]; }
-
-have_mysql_release() { [ -x "$servers/bin/mysqld-$1" ] || has "mysqld-$1"; }
+# $1: the environment variable that can name the program; $2: its name.
+have_program() { [ -x "${!1:-}" ] || [ -x "$servers/bin/$2" ] || has "$2"; }
 
 have_postgresql() {
   local bin
@@ -48,19 +44,27 @@ have_postgresql() {
   return 1
 }
 
-have_curl() { [ -x "${CURL:-}" ] || has curl; }
-
-have_jq() { [ -x "${JQ:-}" ] || has jq; }
-
-have_promtool() { [ -x "${PROMTOOL:-}" ] || [ -x "$servers/bin/promtool" ] || has promtool; }
-
 have_kubernetes() {
   local server
   server="${KUBE_APISERVER:-$(PATH="$servers/bin:$PATH" command -v kube-apiserver)}"
   [ -x "$server" ] && [ -x "${server%/*}/etcd" ] && [ -x "${server%/*}/kubectl" ]
 }
 
-have_chromium() { { [ -x "${CHROMIUM:-}" ] || has chromium; } && { [ -x "${CHROMEDRIVER:-}" ] || has chromedriver; }; }
+is_installed() {
+  case "$1" in
+    zookeeper) [ -n "${ZOOKEEPER_CLASSPATH:-}" ] || [ -r /usr/share/java/zookeeper.jar ] ;;
+    mariadb) have_program MARIADBD mariadbd && have_program MARIADB_INSTALL_DB mariadb-install-db ;;
+    postgresql) have_postgresql ;;
+    mysql-8.0) have_program MYSQLD_V8_0 mysqld-8.0 ;;
+    mysql-8.4) have_program MYSQLD_V8_4 mysqld-8.4 ;;
+    mysql-9) have_program MYSQLD mysqld-9 ;;
+    kubernetes) have_kubernetes ;;
+    chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
+    namespaces) has ip && has nft ;;
+    packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep ;;
+    *) have_program "$(tr '[:lower:]' '[:upper:]' <<<"$1")" "$1" ;;
+  esac
+}
 
 # --- Debian packages ----------------------------------------------------------------------------------------------
 
@@ -248,6 +252,8 @@ END
   }
 }
 
+has_micromamba() { has micromamba || { say "cannot download $1: needs micromamba" && return 1; }; }
+
 # Debian has no older MySQL, but conda-forge has. $1: the release series.
 fetch_mysql_release() {
   say "downloading mysql $1"
@@ -275,83 +281,59 @@ fetch_kubernetes() {
 
 # --- main ---------------------------------------------------------------------------------------------------------
 
+all=(consul zookeeper mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes chromium haproxy pgbouncer promtool openssl curl jq cc
+  namespaces packaging)
+[ $# -gt 0 ] || set -- "${all[@]}"
+for name in "$@"; do
+  if [ "$name" = -h ] || [ "$name" = --help ]; then
+    sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+    exit 0
+  elif [[ " ${all[*]} " != *" $name "* ]]; then
+    say "install-servers: unknown server '$name'; see --help" >&2
+    exit 2
+  fi
+done
+
+mkdir -p "$servers"
 packages=()
-have_zookeeper || packages+=(zookeeper)
-have_mariadb || packages+=(mariadb-server)
-have_postgresql || packages+=(postgresql)
-has ip || packages+=(iproute2)
-has nft || packages+=(nftables)
-has openssl || packages+=(openssl)
-has cc || packages+=(gcc libc6-dev)
-have_curl || packages+=(curl)
-have_jq || packages+=(jq)
-have_chromium || packages+=(chromium chromium-driver)
-has haproxy || packages+=(haproxy)
-has pgbouncer || packages+=(pgbouncer)
-
-if is_debian; then
-  mkdir -p "$servers"
-  have_consul || fetch_consul
-  have_mysql || fetch_mysql
-  have_promtool || fetch_promtool
-  if [ "${#packages[@]}" -gt 0 ]; then
-    if may_be_root; then
-      install_packages "${packages[@]}"
-    else
-      say "cannot install ${packages[*]}: needs root, or sudo without a password"
-    fi
-  fi
-fi
-
-tools=0
-for release in 8.0 8.4; do
-  if ! have_mysql_release "$release" && has micromamba; then fetch_mysql_release "$release"; fi
-  if ! have_mysql_release "$release"; then
-    say "mysql $release: missing, and is installed with micromamba; its tests print \"skipped: needs mysql $release\""
-    tools=$((tools + 1))
-  fi
+for name in "$@"; do
+  ! is_installed "$name" || continue
+  case "$name" in
+    consul) is_debian && fetch_consul ;;
+    promtool) is_debian && fetch_promtool ;;
+    mysql-9) is_debian && fetch_mysql ;;
+    mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
+    kubernetes) has_micromamba "$name" && fetch_kubernetes ;;
+    mariadb) packages+=(mariadb-server) ;;
+    chromium) packages+=(chromium chromium-driver) ;;
+    cc) packages+=(gcc libc6-dev) ;;
+    namespaces) packages+=(iproute2 nftables) ;;
+    packaging) packages+=(gnupg dpkg-dev binutils systemd procps) ;;
+    *) packages+=("$name") ;;
+  esac
 done
-if ! have_kubernetes && has micromamba; then fetch_kubernetes; fi
-if ! have_kubernetes; then
-  say "kubernetes: missing, and is installed with micromamba; its tests print \"skipped: needs kubernetes\""
-  tools=$((tools + 1))
-fi
-
-missing=0
-for server in consul zookeeper mariadb postgresql chromium; do
-  if "have_$server"; then
-    say "$server: installed"
-  elif [ "$server" = zookeeper ]; then
-    say "zookeeper: not installed; the tests use the server in their own libraries"
+if [ "${#packages[@]}" -gt 0 ] && is_debian; then
+  if may_be_root; then
+    install_packages "${packages[@]}"
   else
-    say "$server: missing; without a container engine its tests print \"skipped: needs $server\""
-    missing=$((missing + 1))
+    say "cannot install ${packages[*]}: needs root, or sudo without a password"
   fi
-done
-for tool in haproxy pgbouncer; do
-  has "$tool" || say "$tool: missing; its tests print \"skipped: needs $tool\""
-done
-for tool in ip nft; do
-  has "$tool" || say "$tool: missing; tests with network faults print \"skipped: needs $tool\""
-done
+fi
 
-for tool in mysql curl jq promtool; do
-  if ! "have_$tool"; then
-    say "$tool: missing; its tests print \"skipped: needs $tool\""
-    tools=$((tools + 1))
+missing=()
+for name in "$@"; do
+  if is_installed "$name"; then
+    continue
+  elif [ "$name" = zookeeper ]; then
+    say "zookeeper: not installed; the tests use the server in their own libraries"
+  elif [[ "$name" =~ ^(consul|mariadb|postgresql)$ ]] && docker info >/dev/null 2>&1; then
+    say "$name: not installed; the tests run it in a container"
+  else
+    say "$name: missing; its tests are skipped"
+    missing+=("$name")
   fi
 done
-if [ "$tools" -gt 0 ] && [ "${CI:-}" = true ]; then
-  say "CI=true, but $tools of the MySQL releases, Kubernetes, curl, jq and promtool are missing: CI must run every test"
+if [ "${#missing[@]}" -gt 0 ] && [ "${CI:-}" = true ]; then
+  say "CI=true does not allow skipped tests: install ${missing[*]}"
   exit 1
 fi
-
-if [ "$missing" -gt 0 ] && [ "${CI:-}" = true ]; then
-  if has docker && docker info >/dev/null 2>&1; then
-    say "the tests run the $missing missing servers in containers"
-  else
-    say "CI=true, but $missing servers are missing: CI must run every test"
-    exit 1
-  fi
-fi
-exit 0

@@ -11,11 +11,6 @@
   <artifactId>heliograph-integration-tests</artifactId>
   <name>Heliograph: integration tests</name>
 
-  <properties>
-    <!-- tests that take too long for CI -->
-    <excludedGroups>manual</excludedGroups>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.heliograph</groupId>

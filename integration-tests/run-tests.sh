@@ -1,34 +1,102 @@
 #!/usr/bin/env bash
-# Runs the tests of the project, and says how many passed.
+# Runs one suite of tests, and says how many passed.
 #
-#   integration-tests/run-tests.sh [--all] [--no-install] [arguments for Maven]
+#   integration-tests/run-tests.sh [SUITE] [--test CLASS[#METHOD]] [--seed N] [--histories N] [--lint] [--no-install] [--no-build]
+#                                  [-DNAME=VALUE...]
 #
-#   --all         every test, with the linters and 10,000 seeds of each simulation (500 of the controller's). Without it:
-#                 the unit tests not tagged "long", 50 seeds, and the integration tests tagged "quick"
-#   --no-install  leave the servers as they are
+#   SUITE          quick (the default): the first tier; ci: what .ci/run adds to it; ha, raft, stores or interfaces: the JUnit tests
+#                  of that part of .ci/nightly. CONTRIBUTING.md says what each contains
+#   --test T       run only this class or method, whatever its suite; SUITE still chooses the servers it may use, and the defaults below
+#   --seed N       seed of the fuzzers and of each simulation's first history; 0 in quick and ci, otherwise random, and printed.
+#                  A jqwik property draws its own seed, and prints it when it fails
+#   --histories N  number of histories of each simulation; by default a few in quick and ci, and otherwise thousands
+#   --lint         build with the linters and the format check
+#   --no-install   do not install the servers that the suite lacks (install-servers.sh)
+#   --no-build     use the build of the last run
 #
-# Needs a JDK 17 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Servers that are missing are installed first
-# where that is possible (install-servers.sh). The last line reads "N passed, N failed, N skipped"; the exit code is 0
-# when the build succeeded, at least one test ran and none failed.
+# Needs a JDK 17 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Prints the command that repeats each failure, and writes these
+# commands to integration-tests/target/logs/repeat. The last line reads "N passed, N failed, N skipped". The exit code is 0 if the build
+# succeeded, at least one test passed and none failed; 2 after a usage error; otherwise 1. With CI=true, a skipped test is a failure.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 root="$(dirname "$here")"
 logs="$here/target/logs"
+suite=
+only=
+seed=
+histories=
+lint=no
 install=yes
-all=no
-arguments=()
-for argument in "$@"; do
-  case "$argument" in
-    --all) all=yes ;;
+build=yes
+properties=()
+
+usage_error() {
+  echo "run-tests: $1; see --help" >&2
+  exit 2
+}
+
+while [ $# -gt 0 ]; do
+  case "$1" in --test | --seed | --histories) [ -n "${2:-}" ] || usage_error "$1 needs a value" ;; esac
+  case "$1" in
+    --test) only="$2" && shift ;;
+    --seed) seed="$2" && shift ;;
+    --histories) histories="$2" && shift ;;
+    --lint) lint=yes ;;
     --no-install) install=no ;;
+    --no-build) build=no ;;
+    -D*) properties+=("$1") ;;
     -h | --help)
-      sed -n '2,12s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
-    *) arguments+=("$argument") ;;
+    -*) usage_error "unknown option '$1'" ;;
+    *)
+      [ -z "$suite" ] || usage_error "name one suite, not '$suite' and '$1'"
+      suite="$1"
+      ;;
   esac
+  shift
 done
+[[ "$seed" =~ ^[0-9]{0,18}$ ]] || usage_error "--seed must be a number, not '$seed'"
+[[ "$histories" =~ ^([1-9][0-9]{0,8})?$ ]] || usage_error "--histories must be a positive number, not '$histories'"
+[ "$lint$build" != yesno ] || usage_error "--lint excludes --no-build"
+
+# A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
+# interfaces, so every test is in a suite. A simulation is in two: quick runs a few of its histories, and its own suite many.
+suite="${suite:-quick}"
+unit_tags="$suite & !ci & (simulation | !quick)"
+integration_tags="$suite & !quick & !ci"
+case "$suite" in
+  quick)
+    servers=(consul zookeeper mariadb)
+    unit_tags='quick | (!ci & (simulation | !(ha | raft | stores | interfaces)))'
+    integration_tags=quick
+    ;;
+  ci)
+    servers=(consul zookeeper mariadb postgresql pgbouncer mysql-8.4 mysql-9 chromium promtool openssl)
+    unit_tags='ci & !quick'
+    integration_tags='ci & !quick'
+    ;;
+  ha) servers=(mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 openssl curl cc) ;;
+  raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
+  stores) servers=(consul zookeeper mariadb postgresql mysql-9 openssl) ;;
+  interfaces)
+    servers=(consul mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq)
+    integration_tags='!(quick | ci | ha | raft | stores)'
+    ;;
+  *) usage_error "unknown suite '$suite'" ;;
+esac
+
+# The command that repeats a failure keeps these.
+given_histories="$histories"
+given_properties="${properties[*]:-}"
+if [ "$suite" != quick ] && [ "$suite" != ci ]; then
+  seed="${seed:-$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')}"
+  histories="${histories:-many}"
+fi
+properties+=("-Dtests.seed=${seed:-0}" "-Dtests.histories=${histories:-few}")
+properties+=("-Dtests.servers=$(IFS=, && echo "${servers[*]}")")
 
 reports() {
   find "$root" -path '*/target/*-reports/TEST-*.xml' -not -path '*/.servers/*' -type f "$@"
@@ -62,7 +130,42 @@ skip_reasons() {
     sort | uniq -c | sed 's/^ *\([0-9]*\) /\1 x /'
 }
 
+# Prints a line for each failed test: "CLASS#METHOD", or "CLASS" if its set-up failed. A simulation gets a line "CLASS#METHOD SEED" for each
+# failed history instead (see Seeds.check).
+failed_tests() {
+  reports -exec awk '
+    function attribute(name) {
+      match($0, " " name "=\"[^\"]*")
+      return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
+    }
+    /^ *<testcase / {
+      class = attribute("classname"); sub(/\(.*/, "", class); sub(/.*\./, "", class)
+      method = attribute("name"); sub(/[([{].*/, "", method); gsub(/ /, "_", method)
+      test = class (method ~ /^when_/ ? "#" method : "")
+    }
+    /^ *<(failure|error)[ >]/ && !/ message="failed histories: / { print test }
+    /^failed seed [0-9]+: / { print test, substr($3, 1, length($3) - 1) }' {} + | sort -u
+}
+
+# Prints a command that runs tests of this suite again. Each argument may be empty. $1: test; $2: seed; $3: number of histories.
+repeat_command() {
+  echo "./integration-tests/run-tests.sh $suite${1:+ --test '$1'}${2:+ --seed $2}${3:+ --histories $3}${given_properties:+ $given_properties}"
+}
+
+repeat_commands() {
+  local test failed_seed
+  while read -r test failed_seed; do
+    if [ -n "$failed_seed" ]; then
+      repeat_command "$test" "$failed_seed" 1
+    else
+      repeat_command "$test" "$seed" "$given_histories"
+    fi
+  done < <(failed_tests)
+  [ "$maven_failed" = no ] || repeat_command "$only" "$seed" "$given_histories"
+}
+
 abort() {
+  stop_lanes
   echo "$1"
   echo "0 passed, 0 failed, 0 skipped"
   exit 1
@@ -96,7 +199,7 @@ progress() {
 maven() {
   local name="$1" log="$logs/${1// /-}.log"
   shift
-  (cd "$root" && ${priority:-} mvn -B -ntp "$@" ${arguments[@]+"${arguments[@]}"}) </dev/null 2>&1 |
+  (cd "$root" && ${priority:-} mvn -B -ntp "$@" "${properties[@]}") </dev/null 2>&1 |
     tee "$log" | progress "$name" && return
   grep -E '^\[(ERROR|WARNING)\]' "$log" || tail -n 20 "$log"
   echo "FAILED  $name: Maven failed; see $log"
@@ -105,7 +208,7 @@ maven() {
 
 # Runs compiled tests. Does not modify the build output, so several can run side by side; the phase "compile" only makes
 # Maven find the other modules. A failed test does not fail it, but a test JVM that dies does.
-# $1: name; $2: JUnit tag expression; $3: number of JVMs; then goals and options.
+# $1: name; $2: JUnit tag expression (Maven's "groups"); $3: number of JVMs; then goals and options.
 run() {
   maven "$1" --offline -P '!lint' "-Dtests.lane=${1// /-}" "-Dsurefire.reportNameSuffix=${1// /-}" \
     "-Dgroups=$2" "-DforkCount=$3" \
@@ -129,12 +232,11 @@ stop_lanes() {
   local pid
   for pid in ${lanes[@]+"${lanes[@]}"}; do kill -- "-$pid" 2>/dev/null; done
   wait
-  exit 130
 }
 
 await_lanes() {
   local pid
-  for pid in "${lanes[@]}"; do wait "$pid" || maven_failed=yes; done
+  for pid in ${lanes[@]+"${lanes[@]}"}; do wait "$pid" || maven_failed=yes; done
   lanes=()
 }
 
@@ -142,52 +244,89 @@ cores="$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)"
 cores=$((cores > 8 ? 8 : cores))
 half=$((cores < 2 ? 1 : cores / 2))
 
-# The product's timeouts fire on an overloaded machine, so only one group of daemons runs per two cores. Beside it run
-# the tests tagged "standalone", which mostly wait for a server, and the simulations, which get only idle CPU time.
-quick_tests() {
-  lane integration_tests groups 'quick & !standalone' "$half"
-  lane integration_tests standalone 'quick & standalone' "$cores"
-  await_lanes
-  lane unit_tests "unit tests" '!long' "$cores"
-  await_lanes
+# The optimizing compiler pays off only for many histories, and those need more time than other tests get.
+simulation_options=()
+[[ ! "$histories" =~ ^(many|[0-9]{3,})$ ]] || simulation_options=(-Dtests.compiler=4 -Dtests.timeout=120m)
+
+# Runs a step of the build, unless --no-build is given. $1: name; then goals and options.
+build_step() {
+  local started=$SECONDS
+  [ "$build" = yes ] || return 0
+  maven "$@" || abort "the build failed"
+  printf '%-19s %4d s  %s\n' ok $((SECONDS - started)) "$1"
 }
 
-all_tests() {
-  lane integration_tests groups '!standalone & !alone' "$half"
-  lane tests_without_groups
-  priority="nice -n 19" lane unit_tests simulations simulation 1 -Dsimulation.histories=10000 -Dtests.compiler=4 \
-    -Dsimulation.controller-histories=500 -Dtests.timeout=60m
-  await_lanes
-  lane integration_tests alone alone 1
-  await_lanes
+compile() {
+  local profile=(-P '!lint')
+  [ "$lint" = no ] || profile=()
+  build_step compile ${profile[@]+"${profile[@]}"} -DskipTests test
 }
 
-tests_without_groups() {
+# Builds the distribution, which only integration tests need. Leaves the classes alone, so unit tests can run meanwhile.
+package() {
+  build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dmaven.main.skip -Dmaven.test.skip verify
+  # The build is reproducible, so its files have a fixed, old date. Other scripts would take them for stale, and build again.
+  [ "$build" = no ] || touch -c "$root/daemon/target/heliograph/lib"
+}
+
+# The product's timeouts fire on an overloaded machine, so only one Raft group runs per two cores. $1: JUnit tag expression.
+tests_with_raft_groups() { integration_tests "raft groups" "$1 & !standalone" "$half"; }
+
+# Unit tests take most of the first tier's time, so they start first.
+run_first_tier() {
+  lane unit_tests "unit tests" "$unit_tags" "$cores" ${simulation_options[@]+"${simulation_options[@]}"}
+  package
+  lane tests_with_raft_groups "$integration_tags"
+  lane integration_tests standalone "$integration_tags & standalone" "$half"
+}
+
+# Three lanes run side by side; the simulations get only idle CPU time. Tests that measure latency follow, alone.
+run_suite() {
+  priority="nice -n 19" lane unit_tests simulations "$unit_tags & simulation" 1 ${simulation_options[@]+"${simulation_options[@]}"}
+  package
+  lane tests_with_raft_groups "$integration_tags & !alone"
+  lane tests_without_raft_groups
+  await_lanes
+  lane integration_tests alone "$integration_tags & alone" 1
+}
+
+tests_without_raft_groups() {
   local status=0
-  unit_tests "unit tests" '!simulation' "$half" || status=1
-  integration_tests standalone standalone "$cores" || status=1
+  integration_tests standalone "$integration_tags & standalone" "$cores" || status=1
+  unit_tests "unit tests" "$unit_tags & !simulation" "$half" || status=1
   return "$status"
 }
 
+run_one_test() {
+  if [[ "$only" =~ IT($|[#$]) ]]; then
+    package
+    lane integration_tests selected 'any() | none()' 1 "-Dit.test=$only"
+  else
+    lane unit_tests selected 'any() | none()' 1 "-Dtest=$only" ${simulation_options[@]+"${simulation_options[@]}"}
+  fi
+}
+
+rm -rf "$logs" "$root"/*/target/{surefire,failsafe}-reports
+mkdir -p "$logs"
 command -v mvn >/dev/null 2>&1 || abort "the build did not start: mvn is not on the PATH"
-[ "$install" = no ] || "$here/install-servers.sh" || abort "the build did not start: servers are missing"
+[ "$install" = no ] || "$here/install-servers.sh" "${servers[@]}" || abort "the build did not start: servers are missing"
 
 # Maven's own JVM ends before the optimizing compiler would pay off.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
-rm -rf "$logs" "$root"/*/target/{surefire,failsafe}-reports
-mkdir -p "$logs"
-echo "building; the logs of Maven, the daemons and the servers are in ${logs#"$PWD"/}"
+echo "suite $suite, seed ${seed:-0}; the logs of Maven, the daemons and the servers are in ${logs#"$PWD"/}"
 SECONDS=0
-profile=(-P '!lint')
-[ "$all" = no ] || profile=()
-maven build ${profile[@]+"${profile[@]}"} -DskipTests verify || abort "the build failed"
-printf '%-19s %4d s  build\n' ok "$SECONDS"
-# The build gives its files a fixed date. With it, other scripts would build again.
-touch -c "$root/daemon/target/heliograph/lib"
+compile
 
 maven_failed=no
-trap stop_lanes INT TERM HUP
-if [ "$all" = yes ]; then all_tests; else quick_tests; fi
+trap 'stop_lanes; maven_failed=yes; repeat_commands >"$logs/repeat"; exit 130' INT TERM HUP
+if [ -n "$only" ]; then
+  run_one_test
+elif [ "$suite" = quick ]; then
+  run_first_tier
+else
+  run_suite
+fi
+await_lanes
 
 read -r passed failed skipped < <(totals | awk '{ all += $1; failed += $2; skipped += $3 }
   END { printf "%d %d %d\n", all - failed - skipped, failed, skipped }')
@@ -200,6 +339,11 @@ if [ "$maven_failed" = yes ]; then
 elif [ "$((passed + failed))" -eq 0 ]; then
   echo "no test ran"
 fi
+forbidden_skips=0
+[ "${CI:-}" != true ] || forbidden_skips="$skipped"
+[ "$forbidden_skips" -eq 0 ] || echo "CI=true does not allow skipped tests"
+repeat_commands >"$logs/repeat"
+[ ! -s "$logs/repeat" ] || { echo "to repeat the failures:" && sed 's/^/  /' "$logs/repeat"; }
 echo "finished in $((SECONDS / 60)) min $((SECONDS % 60)) s"
 echo "$passed passed, $failed failed, $skipped skipped"
-[ "$maven_failed" = no ] && [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
+[ "$maven_failed" = no ] && [ "$((failed + forbidden_skips))" -eq 0 ] && [ "$passed" -gt 0 ]

@@ -91,7 +91,7 @@ done
 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 [ "$(id -u)" -eq 0 ] || fail "needs root, for network namespaces"
 for tool in ip nft haproxy; do
-  command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh"
+  command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh namespaces haproxy"
 done
 printf 'seed %s, %s minutes, %s, %s, semi-sync: %s\n' "$seed" "$minutes" "$practice" "$server" "$semi_sync"
 

@@ -5,7 +5,7 @@
 #
 # To start one, this needs root, and a machine without systemd, such as a container: there it installs Debian's packages. The
 # engine does not change the firewall, and its containers reach this machine only. If no engine is available, the command runs
-# without one.
+# without one; with CI=true, the exit code is 1 instead.
 set -euo pipefail
 
 work=
@@ -54,7 +54,10 @@ start() {
 
 trap stop EXIT
 trap 'exit 130' INT TERM
-docker info >/dev/null 2>&1 || start || echo "no Docker engine can be started" >&2
+if ! docker info >/dev/null 2>&1 && ! start; then
+  echo "no Docker engine can be started" >&2
+  [ "${CI:-}" != true ] || exit 1
+fi
 # Testcontainers' cleaner is an image from the internet; the containers end with the engine
 export DOCKER_BUILDKIT=0 TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_HOST_OVERRIDE=127.0.0.1
 "$@"

@@ -8,12 +8,12 @@ jobs:
     runs-on: ubuntu-24.04
     # the servers and packages that the tests install are Debian's
     container: { image: "debian:12", options: --privileged }
-    timeout-minutes: 90
+    timeout-minutes: 45
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends binutils bzip2 ca-certificates git maven openjdk-17-jdk-headless systemd
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git maven openjdk-17-jdk-headless
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      # installs MySQL 8 and the Kubernetes API server from conda-forge
+      # installs MySQL 8.4 from conda-forge
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: git config --global --add safe.directory "$PWD" && .ci/run

@@ -22,7 +22,7 @@ class SecretFileTest {
     @TempDir
     private Path directory;
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_the_file_changes_then_the_new_secret_is_read_and_an_empty_or_missing_file_changes_nothing()
             throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.heliograph.testing.Patience;
+import io.heliograph.testing.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,14 +16,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Any file loads within the time limit, or is rejected with a limited number of one-line problems. A failure prints the
- * seed; {@code -Dheliograph.seed=} repeats it.
+ * Any file loads within the time limit, or is rejected with a limited number of one-line problems. {@link Seeds}
+ * chooses the mutations.
  */
 class HostileConfigurationTest {
 
@@ -65,12 +67,14 @@ class HostileConfigurationTest {
         }
     }
 
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource
     void when_a_document_is_hostile_then_loading_ends_soon(HostileDocument document) throws Exception {
         expectAnswer(document.bytes(), document.name());
     }
 
+    @Tag("ci")
     @Test
     void when_a_key_has_a_value_of_another_type_then_it_is_loaded_or_reported() throws Exception {
         List<Object> odd = List.of(
@@ -122,9 +126,10 @@ class HostileConfigurationTest {
         }
     }
 
+    @Tag("interfaces")
     @Test
     void when_valid_documents_are_mutated_then_they_are_loaded_or_reported() throws Exception {
-        long seed = Long.getLong("heliograph.seed", System.nanoTime());
+        long seed = Seeds.first();
         Random random = new Random(seed);
         String good = Files.readString(Path.of("..", "deploy", "samples", "dc1.yaml")) + ConfigFile.MINIMAL;
         List<String> pieces = new ArrayList<>(good.lines()

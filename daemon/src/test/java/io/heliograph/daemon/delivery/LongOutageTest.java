@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A store that is down for a million writes. */
-@Tag("long")
+@Tag("ci")
 class LongOutageTest {
 
     private static final int WRITES = 1_000_000;

@@ -8,6 +8,7 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.testing.Patience;
+import io.heliograph.testing.Seeds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,11 +25,11 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Sends random requests to every path: none hits a bug, none hangs, and a rejected one changes nothing. Status 500 is
- * no sign of a bug, because the orchestrator-compatible API uses it for every error, so the test checks the log. Repeat
- * a run with {@code -Dheliograph.seed=N}.
+ * no sign of a bug, because the orchestrator-compatible API uses it for every error, so the test checks the log. {@link Seeds}
+ * chooses the requests.
  */
 @Isolated("captures the log of the whole JVM")
-@Tag("long")
+@Tag("interfaces")
 class HttpFuzzTest {
 
     private static final int REQUESTS = 2_500;
@@ -102,7 +103,7 @@ class HttpFuzzTest {
         "Host: two"
     };
 
-    private final long seed = Long.getLong("heliograph.seed", System.nanoTime());
+    private final long seed = Seeds.first();
     private final Random random = new Random(seed);
     private TestNode node;
 

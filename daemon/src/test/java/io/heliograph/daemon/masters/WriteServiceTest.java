@@ -403,7 +403,7 @@ class WriteServiceTest {
                 .satisfies(cluster -> assertThat(cluster.master().address()).isEqualTo(DB2));
     }
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_there_is_no_leader_then_nothing_is_appended() {
         state.setMaster("a", "db1:3306");

@@ -54,7 +54,7 @@ class TcpRelayTest {
         }
     }
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_cut_then_connections_end_and_new_ones_fail_until_healing() throws IOException {
         for (int round = 0; round < 3; round++) {

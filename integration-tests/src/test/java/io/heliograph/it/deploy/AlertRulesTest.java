@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Prometheus evaluates the alert rules as {@code heliograph.test.yml} expects. */
+@Tag("ci")
 class AlertRulesTest {
 
     private static final Path PROMETHEUS = Path.of("../deploy/prometheus");

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Prometheus evaluates the queries of the Grafana dashboard. */
+@Tag("ci")
 class DashboardTest {
 
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -20,9 +20,11 @@ import java.util.Map;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three nodes that require TLS and authentication from every client and from each other. */
+@Tag("ci")
 class AccessIT {
 
     private static final TestCredentials CREDENTIALS = new TestCredentials();

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 
 /** Measures how long writes fail after a leader failure, with default timeouts and three nodes. */
 @Tag("alone")
+@Tag("raft")
 class AvailabilityIT {
 
     private static final int KILLS = 7;

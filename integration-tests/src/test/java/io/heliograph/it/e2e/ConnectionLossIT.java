@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.it.teststores.NodeWithAllStores;
 import io.heliograph.it.watch.KeyWatcher;
+import io.heliograph.testing.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 /** Cuts connections to the stores during writes, and kills the node during writes. */
 @Timeout(1800)
 @Tag("standalone")
+@Tag("stores")
 class ConnectionLossIT {
 
     private static final int FAILOVERS = 200;
@@ -48,7 +50,7 @@ class ConnectionLossIT {
 
     @Test
     void when_connections_are_cut_during_writes_then_no_reader_sees_a_partial_or_an_older_write_set() {
-        long seed = Long.getLong("heliograph.seed", System.nanoTime());
+        long seed = Seeds.first();
         System.out.println("connection loss: seed " + seed);
         Random random = new Random(seed);
         stores.publish("cut", master(0));

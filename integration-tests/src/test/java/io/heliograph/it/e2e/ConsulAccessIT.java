@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Consul with ACLs, with TLS, and with several datacenters. */
 @Tag("standalone")
+@Tag("stores")
 class ConsulAccessIT {
 
     private static final String MASTER = "127.0.0.21:3306";

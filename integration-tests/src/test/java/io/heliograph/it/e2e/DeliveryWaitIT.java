@@ -16,9 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients that wait for delivery while a Consul hangs or a node is down. */
+@Tag("stores")
 class DeliveryWaitIT {
 
     private static final String ALL = "{\"internal\":true,\"consul\":true}";

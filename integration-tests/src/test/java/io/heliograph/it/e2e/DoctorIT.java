@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Takes real asynchronous clusters without any account of Heliograph to automatic failover, with only the SQL that {@code doctor} prints. */
 @Tag("standalone")
+@Tag("ha")
 class DoctorIT {
 
     /** Runs statements in one session, as an administrator. */
@@ -40,9 +41,7 @@ class DoctorIT {
 
     private HeliographGroup group;
 
-    /** Runs only on request, to save time: the quickstart runs the same accounts on MariaDB. */
     @Test
-    @Tag("manual")
     void when_its_sql_has_run_on_mariadb_then_nothing_is_missing() throws Exception {
         try (MariaDbReplicas servers = MariaDbReplicas.start(3, "--sql-mode=NO_BACKSLASH_ESCAPES")) {
             setUp(

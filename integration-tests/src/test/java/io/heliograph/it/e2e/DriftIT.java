@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Manual changes in stores are repaired or reported, as configured. */
 @Tag("standalone")
+@Tag("stores")
 class DriftIT {
 
     private static final String HEAD = "mysql/master/drift";

@@ -19,9 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whether and where to a cluster fails over when maintenance, pauses, delayed replicas and overload come together. */
+@Tag("ha")
 class FailoverDecisionsIT extends ReparentFixture {
 
     /** Longer than the leader needs to start a failover that is due. */

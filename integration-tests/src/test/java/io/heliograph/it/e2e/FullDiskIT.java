@@ -9,9 +9,11 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.SmallDisk;
 import java.io.IOException;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node with a full disk exits with an error message and loses nothing. */
+@Tag("raft")
 class FullDiskIT {
 
     private static final int DISK_MEGABYTES = 64;

@@ -19,9 +19,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node with a store of each kind restarts without a quorum, and so has only its last snapshot. */
+@Tag("stores")
 class IsolatedRestartIT {
 
     private static final String CLUSTER = "/v1/clusters/orders";

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A fault in one store, of any kind, does not delay the other stores or the API. */
 @Tag("standalone")
+@Tag("stores")
 class IsolationIT {
 
     private enum Fault {

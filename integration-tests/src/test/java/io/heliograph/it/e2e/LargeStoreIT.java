@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Stores that hold more data of other applications than the daemon has memory for. */
 @Tag("standalone")
+@Tag("stores")
 class LargeStoreIT {
 
     private static final int FOREIGN = 100_000;

@@ -32,11 +32,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three MariaDB servers: the nodes detect the master without a hook. */
+@Tag("ha")
 class MariaDbTopologyIT {
 
     private static final Duration SOON = Patience.seconds(20);

@@ -15,9 +15,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A network switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile. */
+@Tag("raft")
 class MassFailoverIT {
 
     private static final int CLUSTERS = 300;

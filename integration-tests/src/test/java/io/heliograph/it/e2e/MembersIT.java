@@ -22,10 +22,12 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.StreamSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Adds and removes members under load, and rebuilds a group that lost its majority. */
+@Tag("raft")
 class MembersIT {
 
     /** Writes to a node without a pause until it is closed. */

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** One node and three MySQL servers with the semi-sync plugins, and otherwise with their default replication settings. */
 @Tag("standalone")
+@Tag("ha")
 class MySqlReleasesIT {
 
     private static final Duration SOON = Patience.seconds(30);
@@ -117,9 +118,8 @@ class MySqlReleasesIT {
         }
     }
 
-    /** Follows {@code docs/how-to/upgrade-databases.md}. Runs only on request: the three upgrades of data directories take more than a minute. */
+    /** Follows {@code docs/how-to/upgrade-databases.md}. */
     @Test
-    @Tag("manual")
     void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
             throws Exception {
         startServers(Release.V8_0);

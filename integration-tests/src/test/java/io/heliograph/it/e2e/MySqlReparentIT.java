@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Switchovers and failovers with three MySQL 9 servers. */
+@Tag("ha")
 class MySqlReparentIT {
 
     private static final Duration SOON = Patience.seconds(30);

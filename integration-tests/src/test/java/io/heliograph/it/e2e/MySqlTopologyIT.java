@@ -15,10 +15,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three MySQL 9 servers, over TLS. */
+@Tag("ha")
 class MySqlTopologyIT {
 
     private static final Duration SOON = Patience.seconds(20);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Stores and nodes fail and recover without manual steps. */
+@Tag("raft")
 class OutagesIT {
 
     private static DataCentres centres;

@@ -29,9 +29,11 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The web page in a real browser, served by three nodes, one of them with a Consul. {@link PageActionsIT} adds database servers. */
+@Tag("ci")
 class PageIT {
 
     private static final String HOSTILE = "<img src=x onerror=document.title='taken'> \u202e \u001b[31m";

@@ -18,10 +18,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rows of the decision table with three PostgreSQL servers. */
+@Tag("ha")
 class PostgresTopologyIT {
 
     private static final Duration SOON = Patience.seconds(20);

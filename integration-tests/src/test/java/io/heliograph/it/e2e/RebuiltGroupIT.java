@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new group takes over a store that holds the revisions of its predecessor. */
+@Tag("raft")
 class RebuiltGroupIT {
 
     @Test

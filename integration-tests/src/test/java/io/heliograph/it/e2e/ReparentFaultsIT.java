@@ -15,10 +15,12 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /** Switchovers and failovers while nodes, servers and connections fail. */
+@Tag("ha")
 class ReparentFaultsIT extends ReparentFixture {
 
     private static void awaitLog(HeliographNode node, int from, String text) {

@@ -26,9 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application writes. */
+@Tag("ha")
 class ReparentIT extends ReparentFixture {
 
-    @Tag("quick")
+    @Tag("ci")
     @Test
     void when_a_switchover_runs_then_no_write_is_lost_and_all_replicas_are_repointed() throws Exception {
         try (WritingApplication application = application()) {

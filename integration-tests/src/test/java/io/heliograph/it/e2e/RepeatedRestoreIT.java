@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Several groups, one after the other, start from the same snapshot and write to the same stores. */
 @Tag("standalone")
+@Tag("raft")
 class RepeatedRestoreIT {
 
     private static final String OLD = "127.0.0.21:3306";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Readers see no older master and no partial write set while nodes are killed and restarted. */
+@Tag("raft")
 class RestartsIT {
 
     private static final String OLD = "127.0.0.21:3306";

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One node and two MariaDB servers, whose roles have changed since the node's snapshot. */
 @Tag("standalone")
+@Tag("ha")
 class RestoredFailoverIT {
 
     private static final Duration SOON = Patience.seconds(30);

@@ -14,9 +14,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A Consul that several nodes write to, and a Consul that another program also copies keys into. */
+@Tag("stores")
 class SharedConsulIT {
 
     private static final int FAILOVERS = 100;

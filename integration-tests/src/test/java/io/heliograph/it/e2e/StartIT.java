@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Starts groups of one and five nodes, and checks starts that must fail with an exit code and a one-line message. */
+@Tag("raft")
 class StartIT {
 
     /** Reads the configuration, which {@link HeliographGroup} writes as JSON, a subset of YAML. */

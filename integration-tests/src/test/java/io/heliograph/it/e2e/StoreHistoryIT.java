@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Stores that are wiped, restored from an old backup, or owned by another group. */
 @Tag("standalone")
+@Tag("stores")
 class StoreHistoryIT {
 
     private static final String OLD = "127.0.0.21:3306";

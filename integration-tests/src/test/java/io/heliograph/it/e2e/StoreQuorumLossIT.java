@@ -23,6 +23,7 @@ import org.junit.jupiter.api.TestInstance;
 /** A Consul or ZooKeeper that loses two of three servers does not delay the other store or the API. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
+@Tag("stores")
 class StoreQuorumLossIT {
 
     private final ConsulCluster consul = ConsulCluster.start("quorum", 3);

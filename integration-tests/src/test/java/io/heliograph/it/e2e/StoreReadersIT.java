@@ -8,6 +8,7 @@ import io.heliograph.it.teststores.TestStore;
 import io.heliograph.it.teststores.TestStore.BackupEntry;
 import io.heliograph.it.watch.KeyWatcher;
 import io.heliograph.it.watch.WriteSetChecker.Kind;
+import io.heliograph.testing.Seeds;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 @Tag("standalone")
+@Tag("stores")
 class StoreReadersIT {
 
     /** A larger number makes a longer run. */
@@ -69,7 +71,7 @@ class StoreReadersIT {
 
     @Test
     void when_the_node_is_restarted_repeatedly_during_failovers_then_every_store_stays_consistent() {
-        long seed = Long.getLong("heliograph.seed", System.nanoTime());
+        long seed = Seeds.first();
         System.out.println("watchers: seed " + seed);
         Random random = new Random(seed);
         long revision = publish("watched", master(0));

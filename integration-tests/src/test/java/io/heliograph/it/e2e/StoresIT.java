@@ -22,9 +22,11 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Masters are delivered to every kind of store in every data centre, whichever API they are written through. */
+@Tag("stores")
 class StoresIT {
 
     private static ZooKeeperServer zookeeper;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Connections between nodes: TLS, rejected peers, and floods of connections. */
+@Tag("raft")
 class TransportIT {
 
     private static final String UNENCRYPTED_WARNING = "WARN .*(?i:encrypt).*raft\\.listen";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One node, whose wall clock steps back, and two MariaDB servers. */
 @Tag("standalone")
+@Tag("ha")
 class WallClockIT {
 
     private static final Duration SOON = Patience.seconds(30);

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
+@Tag("ci")
 class MariaDbOperationsIT extends RealOperationContract {
 
     @Override

@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
+@Tag("ha")
 class MySql80OperationsIT extends RealOperationContract {
 
     @Override

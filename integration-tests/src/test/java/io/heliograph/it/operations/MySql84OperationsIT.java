@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
+@Tag("ci")
 class MySql84OperationsIT extends RealOperationContract {
 
     @Override

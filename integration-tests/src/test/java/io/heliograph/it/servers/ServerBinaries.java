@@ -30,11 +30,11 @@ final class ServerBinaries {
     private ServerBinaries() {}
 
     static Optional<Path> consul() {
-        return IN_CONTAINERS ? Optional.empty() : find("CONSUL", "consul");
+        return IN_CONTAINERS ? Optional.empty() : find("consul", "CONSUL", "consul");
     }
 
     static Optional<Path> mariadbd() {
-        return IN_CONTAINERS ? Optional.empty() : find("MARIADBD", "mariadbd");
+        return IN_CONTAINERS ? Optional.empty() : find("mariadb", "MARIADBD", "mariadbd");
     }
 
     /** MySQL itself; {@code mysqld} can be a name of MariaDB. */
@@ -42,12 +42,13 @@ final class ServerBinaries {
         return IN_CONTAINERS
                 ? Optional.empty()
                 : find(
+                        "mysql-" + release.series(),
                         release == MySqlServer.Release.V9 ? "MYSQLD" : "MYSQLD_" + release,
                         "mysqld-" + release.series());
     }
 
     static Optional<Path> mariadbInstallDb() {
-        return find("MARIADB_INSTALL_DB", "mariadb-install-db");
+        return find("mariadb", "MARIADB_INSTALL_DB", "mariadb-install-db");
     }
 
     /** The directory that holds {@code postgres} and {@code initdb}. */
@@ -55,6 +56,7 @@ final class ServerBinaries {
         if (IN_CONTAINERS) {
             return Optional.empty();
         }
+        requireListed("postgresql");
         String given = System.getenv("POSTGRES_BIN");
         if (given != null) {
             Path bin = Path.of(given);
@@ -73,6 +75,7 @@ final class ServerBinaries {
         if (IN_CONTAINERS) {
             return Optional.empty();
         }
+        requireListed("zookeeper");
         String given = System.getenv("ZOOKEEPER_CLASSPATH");
         if (given != null) {
             return Optional.of(given);
@@ -91,53 +94,53 @@ final class ServerBinaries {
     }
 
     static Optional<Path> openssl() {
-        return find("OPENSSL", "openssl");
+        return find("openssl", "OPENSSL", "openssl");
     }
 
     static Optional<Path> chromium() {
-        return find("CHROMIUM", "chromium");
+        return find("chromium", "CHROMIUM", "chromium");
     }
 
     static Optional<Path> chromedriver() {
-        return find("CHROMEDRIVER", "chromedriver");
+        return find("chromium", "CHROMEDRIVER", "chromedriver");
     }
 
     static Optional<Path> pgBasebackup() {
-        return find("PG_BASEBACKUP", "pg_basebackup");
+        return find("postgresql", "PG_BASEBACKUP", "pg_basebackup");
     }
 
     static Optional<Path> haproxy() {
-        return find("HAPROXY", "haproxy");
+        return find("haproxy", "HAPROXY", "haproxy");
     }
 
     static Optional<Path> pgbouncer() {
-        return find("PGBOUNCER", "pgbouncer");
+        return find("pgbouncer", "PGBOUNCER", "pgbouncer");
     }
 
     static Optional<Path> curl() {
-        return find("CURL", "curl");
+        return find("curl", "CURL", "curl");
     }
 
     static Optional<Path> jq() {
-        return find("JQ", "jq");
+        return find("jq", "JQ", "jq");
     }
 
     static Optional<Path> cc() {
-        return find("CC", "cc");
+        return find("cc", "CC", "cc");
     }
 
     static Optional<Path> promtool() {
-        return find("PROMTOOL", "promtool");
+        return find("promtool", "PROMTOOL", "promtool");
     }
 
     /** The directory that holds {@code kube-apiserver}, and the {@code etcd} and {@code kubectl} that match it. */
     static Optional<Path> kubernetesBin() {
-        return find("KUBE_APISERVER", "kube-apiserver").map(Path::getParent);
+        return find("kubernetes", "KUBE_APISERVER", "kube-apiserver").map(Path::getParent);
     }
 
     /** Runs PostgreSQL under another account when the tests run as root. */
     static Optional<Path> setpriv() {
-        return find("SETPRIV", "setpriv");
+        return find("postgresql", "SETPRIV", "setpriv");
     }
 
     /**
@@ -149,13 +152,27 @@ final class ServerBinaries {
         if ("true".equals(System.getenv("CI"))) {
             throw new IllegalStateException(
                     "needs " + server + ", which is not installed, and no container engine is running; CI=true does not"
-                            + " allow skipping: run integration-tests/install-servers.sh");
+                            + " allow skipping: see integration-tests/install-servers.sh --help");
         }
         Assumptions.abort("skipped: needs " + server);
         throw new AssertionError("abort() returned");
     }
 
-    private static Optional<Path> find(String variable, String name) {
+    /**
+     * Fails a test that uses a server which its suite does not install. Such a test would pass on every machine but a new one.
+     *
+     * @param server its name in {@code install-servers.sh}
+     */
+    private static void requireListed(String server) {
+        String listed = System.getProperty("tests.servers");
+        if (listed != null && !List.of(listed.split(",")).contains(server)) {
+            throw new IllegalStateException("this test uses " + server + ", but its suite installs only " + listed
+                    + ": move the test to another suite, or add the server in run-tests.sh");
+        }
+    }
+
+    private static Optional<Path> find(String server, String variable, String name) {
+        requireListed(server);
         String given = System.getenv(variable);
         if (given != null) {
             Path file = Path.of(given);

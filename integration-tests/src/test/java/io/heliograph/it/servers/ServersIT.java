@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the test servers: each starts, keeps its data after a kill, and hangs while paused. */
 @Tag("standalone")
+@Tag("stores")
 class ServersIT {
     @Test
     void consul_keeps_a_value_over_pause_and_kill() {

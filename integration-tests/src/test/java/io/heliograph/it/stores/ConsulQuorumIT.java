@@ -38,6 +38,7 @@ import org.junit.jupiter.api.TestInstance;
 /** Three Consul servers, of which the leader, a follower, or the quorum is down. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
+@Tag("stores")
 class ConsulQuorumIT {
 
     /** Shorter than the seven seconds for which Consul holds a request while it has no leader. */

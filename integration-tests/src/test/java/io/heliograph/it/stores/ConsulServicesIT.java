@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Masters as Consul services. */
 @Tag("standalone")
+@Tag("stores")
 class ConsulServicesIT {
 
     private static final String MANAGEMENT_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a01";

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * result must not be {@code Rejected}, because the daemon would park a valid write set.
  */
 @Tag("standalone")
+@Tag("stores")
 class CutAtAnyByteIT {
 
     /**

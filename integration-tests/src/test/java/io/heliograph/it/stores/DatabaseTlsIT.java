@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Probes of database servers over TLS. */
 @Tag("standalone")
+@Tag("stores")
 class DatabaseTlsIT {
 
     private static final Duration TIMEOUT = Patience.seconds(5);

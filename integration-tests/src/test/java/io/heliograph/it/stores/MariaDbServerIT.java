@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
+@Tag("ci")
 class MariaDbServerIT extends SqlServerContract {
 
     private final MariaDbServer database = MariaDbServer.start();

@@ -6,14 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.kv.StoreAdapter;
+import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("standalone")
-@Tag("quick")
+@Tag("ci")
 class MariaDbStoreIT extends SqlStoreContract {
 
     static final String OLD_COLUMNS =
@@ -36,6 +38,14 @@ class MariaDbStoreIT extends SqlStoreContract {
     @Override
     String oldColumns() {
         return OLD_COLUMNS;
+    }
+
+    /** The one test of this contract that the first tier runs. */
+    @Tag("quick")
+    @Test
+    @Override
+    void when_a_write_set_is_new_then_it_is_delivered() throws StoreException {
+        super.when_a_write_set_is_new_then_it_is_delivered();
     }
 
     @ParameterizedTest

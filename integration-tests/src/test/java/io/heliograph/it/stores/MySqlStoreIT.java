@@ -5,6 +5,7 @@ import io.heliograph.it.servers.RealServer;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
+@Tag("ci")
 class MySqlStoreIT extends SqlStoreContract {
 
     private final MySqlServer database = MySqlServer.start();

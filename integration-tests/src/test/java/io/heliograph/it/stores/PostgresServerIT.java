@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
+@Tag("ci")
 class PostgresServerIT extends SqlServerContract {
 
     private final PostgresServer database = PostgresServer.start();

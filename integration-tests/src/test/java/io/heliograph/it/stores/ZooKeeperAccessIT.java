@@ -39,6 +39,7 @@ import org.junit.jupiter.api.TestInstance;
 /** Logins, and the ACLs of new nodes. Each test has its own path. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
+@Tag("stores")
 class ZooKeeperAccessIT {
 
     private static final Owner OWNER = new Owner("orders");

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.TestInstance;
 /** An ensemble of three servers, some of which are down. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
+@Tag("stores")
 class ZooKeeperEnsembleIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

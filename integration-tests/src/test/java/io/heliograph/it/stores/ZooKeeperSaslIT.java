@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A server that requires SASL. */
 @Tag("standalone")
+@Tag("stores")
 class ZooKeeperSaslIT {
 
     private static StoreAdapter open(ZooKeeperServer server, ZooKeeperAccessSettings access) {

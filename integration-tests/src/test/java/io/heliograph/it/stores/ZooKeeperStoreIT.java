@@ -6,6 +6,7 @@ import io.heliograph.it.servers.RealServer;
 import io.heliograph.it.servers.ZooKeeperServer;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreAdapter;
+import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
-@Tag("quick")
+@Tag("ci")
 class ZooKeeperStoreIT extends ServerStoreContract {
 
     /** With {@link #TIMEOUT}, a session expires after four seconds. */
@@ -55,6 +56,14 @@ class ZooKeeperStoreIT extends ServerStoreContract {
     @Override
     boolean readsAtomically() {
         return false;
+    }
+
+    /** The one test of this contract that the first tier runs. */
+    @Tag("quick")
+    @Test
+    @Override
+    void when_a_write_set_is_new_then_it_is_delivered() throws StoreException {
+        super.when_a_write_set_is_new_then_it_is_delivered();
     }
 
     @Test

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.TestInstance;
 /** TLS to a server that requires client certificates. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
+@Tag("stores")
 class ZooKeeperTlsIT {
 
     private static final Duration TIMEOUT = Patience.seconds(5);

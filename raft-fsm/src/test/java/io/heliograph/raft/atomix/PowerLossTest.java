@@ -2,6 +2,7 @@ package io.heliograph.raft.atomix;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,15 +17,15 @@ import org.junit.jupiter.api.Test;
 /**
  * After a power loss at any moment, every node starts, and no acknowledged command is lost.
  *
- * <p>{@code -Dpowerloss.cuts=20000} tries more moments, {@code -Dpowerloss.restarts=100} restarts the group more often,
- * {@code -Dpowerloss.seed=} repeats a run. Threads are real here, so the same seed does not give exactly the same history.
+ * <p>{@code -Dpowerloss.cuts=20000} tries more moments, and {@code -Dpowerloss.restarts=100} restarts the group more often.
+ * The seed is {@link Seeds#first}. Threads are real here, so the same seed does not give exactly the same history.
  */
-@Tag("long")
+@Tag("raft")
 class PowerLossTest {
 
     @Test
     void when_the_power_fails_at_any_moment_then_no_acknowledged_command_is_lost() throws Exception {
-        long seed = Long.getLong("powerloss.seed", System.nanoTime());
+        long seed = Seeds.first();
         Path work = Files.createTempDirectory(memory(), "powerloss");
         Path output = Files.createTempFile("powerloss", ".out");
         try {

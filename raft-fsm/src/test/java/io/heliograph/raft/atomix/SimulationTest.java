@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.heliograph.raft.atomix.simulation.VirtualLoader;
+import io.heliograph.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,20 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 import org.slf4j.LoggerFactory;
 
-/**
- * Simulates many runs of a group; {@link History} describes one. Runs 10,000 in CI, 50 elsewhere.
- *
- * <p>{@code -Dsimulation.seed=N} repeats one and prints its events, {@code -Dsimulation.first=N} and {@code
- * -Dsimulation.histories=N} run others.
- */
-@Tag("simulation")
+/** Simulates the runs of a group that {@link Seeds} chooses; {@link History} describes one. A single history prints its events. */
 class SimulationTest {
 
     private static final List<String> LOGGERS = List.of("io.atomix", "io.heliograph.raft");
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
-
-    private final Map<String, Integer> counts = new TreeMap<>();
-    private final List<String> failures = new ArrayList<>();
+    private static final int FEW = 50;
 
     @TempDir(factory = InMemory.class)
     Path scratch;
@@ -71,30 +61,32 @@ class SimulationTest {
                 .newInstance(scratch);
     }
 
+    @Tag("simulation")
+    @Tag("raft")
     @Test
     void when_faults_occur_in_any_order_then_every_invariant_holds() throws Exception {
         LongFunction<String[]> histories = histories();
-        Long seed = Long.getLong("simulation.seed");
-        if (seed != null) {
+        int count = Seeds.histories(FEW, 10_000);
+        Map<String, Integer> counts = new ConcurrentSkipListMap<>();
+        Seeds.check(count, seed -> {
             String[] result = histories.apply(seed);
-            System.out.println(result[2]);
-            assertThat(result[0]).isEmpty();
+            if (count == 1) {
+                System.out.println(result[2]);
+            }
+            if (!result[0].isEmpty()) {
+                throw new AssertionError(result[0]);
+            }
+            for (String event : result[1].split(",")) {
+                String[] parts = event.split("=");
+                counts.merge(parts[0], Integer.valueOf(parts[1]), Integer::sum);
+            }
+        });
+
+        System.out.println(count + " simulated histories: " + counts);
+        if (count < FEW) {
+            // too few to contain every kind of event
             return;
         }
-        long first = Long.getLong("simulation.first", 1);
-        AtomicLong next = new AtomicLong(first);
-        List<Thread> threads = new ArrayList<>();
-        for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-            Thread thread = new Thread(() -> run(histories, next, first + HISTORIES), "simulation-" + i);
-            thread.start();
-            threads.add(thread);
-        }
-        for (Thread thread : threads) {
-            thread.join();
-        }
-
-        System.out.println(HISTORIES + " simulated histories: " + counts);
-        assertThat(failures).as("repeat one with -Dsimulation.seed=N").isEmpty();
         assertThat(counts)
                 .containsKeys(
                         "acknowledged writes",
@@ -111,23 +103,8 @@ class SimulationTest {
                 .doesNotContainValue(0);
     }
 
-    private void run(LongFunction<String[]> histories, AtomicLong next, long end) {
-        for (long seed = next.getAndIncrement(); seed < end; seed = next.getAndIncrement()) {
-            String[] result = histories.apply(seed);
-            synchronized (counts) {
-                for (String count : result[1].split(",")) {
-                    String[] parts = count.split("=");
-                    counts.merge(parts[0], Integer.valueOf(parts[1]), Integer::sum);
-                }
-                if (!result[0].isEmpty()) {
-                    failures.add("seed " + seed + ": " + result[0]);
-                }
-            }
-        }
-    }
-
     /** Otherwise, a seed could not be repeated. */
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_a_seed_is_repeated_then_the_same_events_happen() throws Exception {
         for (long seed = 1; seed <= 20; seed++) {

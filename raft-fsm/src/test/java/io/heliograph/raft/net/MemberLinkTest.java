@@ -72,7 +72,7 @@ class MemberLinkTest {
         assertThat(send()).containsExactly('b');
     }
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_the_event_loops_have_stopped_then_a_request_fails() throws Exception {
         loops.shutdownGracefully(0, 0, TimeUnit.SECONDS).await(Net.PATIENCE.toMillis());

@@ -142,7 +142,7 @@ class ProbeSchedulerTest {
     }
 
     /** One of two replicas has stopped, in each cluster. */
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_hundreds_of_clusters_have_a_condition_then_their_servers_are_probed_no_more_often() {
         for (int i = 0; i < 300; i++) {
@@ -178,6 +178,7 @@ class ProbeSchedulerTest {
     }
 
     /** Healthy servers would time out if thousands of probes queued on an overloaded node. */
+    @Tag("ci")
     @Test
     void when_servers_answer_slowly_then_few_probes_are_in_flight() {
         runFor(1);

@@ -12,15 +12,13 @@ import io.heliograph.daemon.ha.model.TestServers;
 import io.heliograph.daemon.ha.rules.ClusterHistory.Rules;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.Seeds;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,18 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Seeded simulations of a cluster: no wrong master is published, and removing any one rule breaks that. */
-@Tag("simulation")
 class PromotionDetectorSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("simulation.histories", 50);
-    private static final int FEW = Math.max(200, HISTORIES / 10);
-
-    private static List<ClusterHistory> histories(Rules rules, int count) {
-        return LongStream.range(0, count)
-                .parallel()
-                .mapToObj(seed -> new ClusterHistory(seed, rules).run())
-                .toList();
-    }
+    private static final int FEW = 50;
+    private static final int HISTORIES = Seeds.histories(FEW, 10_000);
 
     /** Whether any history goes wrong with these rules. Tries the known seed first. */
     private static boolean isEverWrong(long known, Rules rules) {
@@ -58,36 +48,44 @@ class PromotionDetectorSimulationTest {
         assertThat(new ClusterHistory(seed, new Rules()).run().isWrong()).isFalse();
     }
 
+    @Tag("simulation")
+    @Tag("ha")
     @Test
-    void when_anything_fails_then_no_wrong_master_is_published_and_most_promotions_are_detected_quickly() {
-        List<ClusterHistory> all = histories(new Rules(), HISTORIES);
-        Map<String, Long> outcomes = all.stream()
-                .flatMap(history -> history.outcomes().stream())
-                .collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting()));
+    void when_anything_fails_then_no_wrong_master_is_published_and_most_promotions_are_detected_quickly()
+            throws InterruptedException {
+        Map<String, Long> outcomes = new ConcurrentSkipListMap<>();
+        Seeds.check(HISTORIES, seed -> {
+            ClusterHistory history = new ClusterHistory(seed, new Rules()).run();
+            assertThat(history.isWrong())
+                    .withFailMessage("a wrong master was published")
+                    .isFalse();
+            assertThat(history.isSettled())
+                    .withFailMessage("another master is published after the repair")
+                    .isTrue();
+            history.outcomes().forEach(outcome -> outcomes.merge(outcome, 1L, Long::sum));
+        });
         long promotions = outcomes.values().stream().mapToLong(count -> count).sum();
         long soon = outcomes.getOrDefault(ClusterHistory.PUBLISHED, 0L);
         System.out.printf(
                 "%d of %d promoted servers are published within %d seconds; the others: %s%n",
                 soon, promotions, ClusterHistory.SOON, outcomes);
-        assertThat(IntStream.range(0, all.size()).filter(seed -> all.get(seed).isWrong()))
-                .as("seeds with a wrong master")
-                .isEmpty();
-        assertThat(IntStream.range(0, all.size()).filter(seed -> !all.get(seed).isSettled()))
-                .as("seeds with another master after the repair")
-                .isEmpty();
-        assertThat(soon).isGreaterThan(promotions * 4 / 5);
+        if (HISTORIES >= FEW) {
+            assertThat(soon).isGreaterThan(promotions * 4 / 5);
+        }
     }
 
+    @Tag("simulation")
+    @Tag("ha")
     @Test
-    void when_servers_were_started_in_the_same_second_then_the_histories_end_alike() {
-        List<ClusterHistory> apart = histories(new Rules(), HISTORIES / 4);
-        List<ClusterHistory> together = histories(ClusterHistory.STARTED_TOGETHER, apart.size());
-        assertThat(IntStream.range(0, apart.size())
-                        .filter(seed -> together.get(seed).isWrong()
-                                || !List.copyOf(together.get(seed).outcomes())
-                                        .equals(List.copyOf(apart.get(seed).outcomes()))))
-                .as("seeds that end differently")
-                .isEmpty();
+    void when_servers_were_started_in_the_same_second_then_the_histories_end_alike() throws InterruptedException {
+        Seeds.check(Seeds.histories(12, 2_500), seed -> {
+            ClusterHistory apart = new ClusterHistory(seed, new Rules()).run();
+            ClusterHistory together = new ClusterHistory(seed, ClusterHistory.STARTED_TOGETHER).run();
+            assertThat(together.isWrong())
+                    .withFailMessage("a wrong master was published")
+                    .isFalse();
+            assertThat(List.copyOf(together.outcomes())).isEqualTo(List.copyOf(apart.outcomes()));
+        });
     }
 
     @Test
@@ -128,7 +126,7 @@ class PromotionDetectorSimulationTest {
                 .isTrue();
     }
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_one_node_decides_alone_then_wrong_masters_are_published() {
         assertThat(isEverWrong(11310, new Rules() {
@@ -144,7 +142,7 @@ class PromotionDetectorSimulationTest {
                 .isTrue();
     }
 
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_one_round_is_enough_then_wrong_masters_are_published() {
         assertThat(isEverWrong(11604, new Rules() {
@@ -157,7 +155,7 @@ class PromotionDetectorSimulationTest {
     }
 
     /** The rule of ProxySQL, and nearly that of orchestrator. */
-    @Tag("long")
+    @Tag("ci")
     @Test
     void when_the_writable_server_is_the_master_then_most_histories_go_wrong() {
         Rules writableWins = new Rules() {
@@ -174,10 +172,12 @@ class PromotionDetectorSimulationTest {
                         Condition.NONE);
             }
         };
-        long wrong = histories(writableWins, FEW).stream()
-                .filter(ClusterHistory::isWrong)
+        int count = 1_000;
+        long wrong = LongStream.range(0, count)
+                .parallel()
+                .filter(seed -> new ClusterHistory(seed, writableWins).run().isWrong())
                 .count();
-        System.out.printf("read_only = 0 alone: %d of %d histories publish a wrong master%n", wrong, FEW);
-        assertThat(wrong).isGreaterThan(FEW / 3);
+        System.out.printf("read_only = 0 alone: %d of %d histories publish a wrong master%n", wrong, count);
+        assertThat(wrong).isGreaterThan(count / 3);
     }
 }

@@ -3,7 +3,8 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import org.jspecify.annotations.Nullable;
+import io.heliograph.testing.Seeds;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,31 +13,26 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Random histories of the real controllers, which must hold the properties of {@link Safety} and {@link Liveness}.
  *
- * <p>{@code -Dsimulation.controller-histories=N} sets their number, and {@code -Dsimulation.first=N} the first seed. {@code
- * -Dsimulation.seed=N} repeats one history. A failure prints the last {@code -Dsimulation.trace=N} lines of its trace.
+ * <p>{@link Seeds} chooses them. A failure prints the last {@code -Dsimulation.trace=N} lines of its trace.
  */
-@Tag("simulation")
 class ControllerSimulationTest {
 
-    private static final @Nullable Long SEED = Long.getLong("simulation.seed");
-    private static final long FIRST = Long.getLong("simulation.first", 0);
-    private static final int HISTORIES = Integer.getInteger("simulation.controller-histories", 50);
-
+    @Tag("simulation")
+    @Tag("ha")
     @Test
-    void when_faults_combine_then_all_properties_hold() {
-        long first = SEED == null ? FIRST : SEED;
-        int count = SEED == null ? HISTORIES : 1;
-        int failovers = 0;
-        for (long seed = first; seed < first + count; seed++) {
-            failovers += new RandomHistory(seed).run().checkedFailovers();
-        }
-        assertThat(failovers).as("histories that reach the check of L1").isGreaterThanOrEqualTo(count / 2);
+    void when_faults_combine_then_all_properties_hold() throws InterruptedException {
+        int count = Seeds.histories(6, 1_000);
+        AtomicInteger failovers = new AtomicInteger();
+        Seeds.check(
+                count, seed -> failovers.addAndGet(new RandomHistory(seed).run().checkedFailovers()));
+        assertThat(failovers.get()).as("histories that reach the check of L1").isGreaterThanOrEqualTo(count / 2);
     }
 
     /**
      * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history,
      * so a seed stays here only until its defect has a scenario, as in {@link ReportedDefectsTest}.
      */
+    @Tag("ci")
     @ParameterizedTest(name = "{1}")
     @CsvSource({
         "2144, the old master returns while the promotion fails",

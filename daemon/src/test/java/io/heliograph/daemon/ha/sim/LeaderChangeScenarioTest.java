@@ -72,7 +72,7 @@ class LeaderChangeScenarioTest extends Scenario {
         return true;
     }
 
-    @Tag("simulation")
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource
     void when_the_leader_changes_after_any_effect_of_a_switchover_then_it_completes(Fate fate) {
@@ -83,7 +83,7 @@ class LeaderChangeScenarioTest extends Scenario {
         assertThat(count).isGreaterThan(20);
     }
 
-    @Tag("simulation")
+    @Tag("ci")
     @ParameterizedTest
     @EnumSource
     void when_the_leader_changes_after_any_effect_of_a_failover_then_it_completes(Fate fate) {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -122,7 +123,8 @@ class MySqlReleasesIT {
     @Test
     void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
             throws Exception {
-        startServers(Release.V8_0);
+        // from doctor --cnf: a restart loses what enabling automatic failover has set
+        startServers(Release.V8_0, "--replica-net-timeout=4");
         servers.get(0).run("grant system_user on *.* to " + ADMIN);
         try (HeliographGroup group = startNode();
                 WritingApplication application = WritingApplication.start(
@@ -244,10 +246,14 @@ class MySqlReleasesIT {
         relays.forEach(TcpRelay::close);
     }
 
-    private void startServers(Release release) throws SQLException {
+    private void startServers(Release release, String... options) throws SQLException {
         servers = Concurrently.start(IntStream.rangeClosed(1, 3)
-                .<Supplier<MySqlServer>>mapToObj(id -> () ->
-                        MySqlServer.start(release, "--server-id=" + id, "--read-only=0", release.semiSyncPlugins()))
+                .<Supplier<MySqlServer>>mapToObj(id -> () -> MySqlServer.start(
+                        release,
+                        Stream.concat(
+                                        Stream.of("--server-id=" + id, "--read-only=0", release.semiSyncPlugins()),
+                                        Stream.of(options))
+                                .toArray(String[]::new)))
                 .toList());
         MySqlServer master = servers.get(0);
         for (MySqlServer replica : servers.subList(1, 3)) {

@@ -222,6 +222,17 @@ class ArchitectureTest {
                 .resideInAnyPackage(HA + "..", ROOT + "fsm..", ROOT + "raft.."));
     }
 
+    /** {@code FailoverSetup} reads the same facts to choose which replicas send ACKs. */
+    @Test
+    void when_a_rule_asks_who_may_be_promoted_then_it_asks_candidates() {
+        hold(in(HA + ".rules", HA + ".control")
+                .and()
+                .haveNameNotMatching(".*\\.(Candidates|FailoverSetup)(\\$.*)?")
+                .should()
+                .callMethodWhere(target(
+                        nameMatching("isPromotable|promotionBlockers|preventsPromotion|noPromote|isSameDcOnly"))));
+    }
+
     @Test
     void when_masters_are_published_then_without_the_controller() {
         hold(in(

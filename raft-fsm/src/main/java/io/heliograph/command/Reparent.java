@@ -146,19 +146,24 @@ public record Reparent(
         return baseline.isAsynchronous() ? SemiSync.NONE : baseline.semiSync();
     }
 
+    /** Returns the {@link #earlierMasters} of a reparent that would begin now. */
+    public List<HostPort> unfinishedMasters() {
+        return phase == Phase.DONE
+                ? List.of()
+                : Stream.concat(Stream.of(from), earlierMasters.stream())
+                        .filter(server -> !server.equals(phase == Phase.DEMOTING ? from : to))
+                        .distinct()
+                        .limit(Monitoring.MAX_SERVERS)
+                        .toList();
+    }
+
     /**
      * Returns this reparent as the command at {@code index} records it.
      *
      * @param last the previous reparent; null for none
      */
     public Reparent begun(long index, String caller, @Nullable Reparent last) {
-        List<HostPort> unfinished = last == null || last.phase == Phase.DONE
-                ? List.of()
-                : Stream.concat(Stream.of(last.from), last.earlierMasters.stream())
-                        .filter(server -> !server.equals(last.phase == Phase.DEMOTING ? last.from : last.to))
-                        .distinct()
-                        .limit(Monitoring.MAX_SERVERS)
-                        .toList();
+        List<HostPort> unfinished = last == null ? List.of() : last.unfinishedMasters();
         // a failover that replaces a blocked one continues its outage
         List<Step> outage = last == null || last.phase != Phase.DEMOTING
                 ? List.of()

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.db;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record Outcome<T>(State state, @Nullable T value, String message) {
 
-    /** The message of an {@link State#UNREACHABLE} server whose host has responded that nothing listens on the port. */
-    public static final String CONNECTION_REFUSED = "connection refused";
-
     /** What the request says about the server. */
     public enum State {
         OK,
@@ -21,6 +20,8 @@ public record Outcome<T>(State state, @Nullable T value, String message) {
         ERROR,
         /** No response came. A statement may have been executed all the same, or may still be. */
         UNREACHABLE,
+        /** The host responded that nothing listens on the port. */
+        REFUSED,
         /** The request was not sent, or was stopped between two statements; this says nothing about the server. */
         NOT_SENT
     }
@@ -31,6 +32,22 @@ public record Outcome<T>(State state, @Nullable T value, String message) {
 
     public static <T> Outcome<T> failed(State state, String message) {
         return new Outcome<>(state, null, message);
+    }
+
+    public static <T> Outcome<T> refused() {
+        return failed(State.REFUSED, "connection refused");
+    }
+
+    /** The values of the successful outcomes, in the same order. */
+    public static <K, T> Map<K, T> successes(Map<K, Outcome<T>> outcomes) {
+        Map<K, T> values = new LinkedHashMap<>();
+        outcomes.forEach((key, outcome) -> outcome.result().ifPresent(value -> values.put(key, value)));
+        return values;
+    }
+
+    /** Whether the server gave no sign of life: it is silent, or its port refuses connections. */
+    public boolean isDown() {
+        return state == State.UNREACHABLE || state == State.REFUSED;
     }
 
     public Optional<T> result() {

@@ -98,7 +98,8 @@ class MetricsTest {
     private static String scrape() {
         Metrics metrics = new Metrics();
         Readiness blocked = new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.PAUSED, "")));
-        Readiness ready = new Readiness.Ready(HostPort.parse("db2:1"), "", 0, List.of());
+        Readiness ready =
+                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0, List.of());
         metrics.watchLags(() -> Map.of("orders", Map.of(HostPort.parse("db2:1"), 7, HostPort.parse("db3:1"), -1)));
         metrics.watchTopology(
                 () -> Map.of(

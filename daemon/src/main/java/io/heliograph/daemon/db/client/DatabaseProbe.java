@@ -223,7 +223,7 @@ public final class DatabaseProbe implements AutoCloseable {
         Throwable failure = thrown instanceof CompletionException && cause != null ? cause : thrown;
         boolean isNotSent = failure instanceof UnknownHostException || failure instanceof CancellationException;
         if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
-            return Outcome.failed(Outcome.State.UNREACHABLE, Outcome.CONNECTION_REFUSED);
+            return Outcome.refused();
         }
         if (failure instanceof RuntimeException && !isNotSent) {
             // a malformed response still shows that the server is reachable

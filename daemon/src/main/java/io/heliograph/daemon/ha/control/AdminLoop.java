@@ -42,7 +42,7 @@ final class AdminLoop {
     private final String alias;
     private final Context context;
     private final Supplier<Set<HostPort>> secondAddresses;
-    private final Consumer<Sample<Map<HostPort, ServerStatus>>> decide;
+    private final Consumer<Sample<Map<HostPort, Outcome<ServerStatus>>>> decide;
     /** The call in flight on each server. There is at most one. */
     private final Map<HostPort, Call<?>> busy = new HashMap<>();
     /** Servers whose last read succeeded. A round waits for no others. */
@@ -78,13 +78,13 @@ final class AdminLoop {
     }
 
     /** @param secondAddresses are not read: two connections to one server would take its lock from each other
-     * @param decide gets the statuses of each round, and must call {@link #act} or {@link #stop}
+     * @param decide gets the reads that have completed in each round, and must call {@link #act} or {@link #stop}
      */
     AdminLoop(
             String alias,
             Context context,
             Supplier<Set<HostPort>> secondAddresses,
-            Consumer<Sample<Map<HostPort, ServerStatus>>> decide) {
+            Consumer<Sample<Map<HostPort, Outcome<ServerStatus>>>> decide) {
         this.alias = alias;
         this.context = context;
         this.secondAddresses = secondAddresses;
@@ -167,13 +167,13 @@ final class AdminLoop {
     private void read(RegisteredCluster cluster) {
         Moment sent = context.moment();
         Guard guard = Guard.of(context.leaderTerm(), cluster);
-        Map<HostPort, ServerStatus> statuses = new HashMap<>();
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new HashMap<>();
         Set<HostPort> awaited = new HashSet<>();
         Wait reads = new Wait(ROUND_TIMEOUT, () -> {
             isConfirmed &= !responsive.removeAll(awaited);
             if (guard.holds(context.state(), alias, context.leaderTerm())) {
                 sleep(RETRY_INTERVAL); // superseded by the decision, unless that fails
-                decide.accept(new Sample<>(new HashMap<>(statuses), sent, context.moment()));
+                decide.accept(new Sample<>(new HashMap<>(outcomes), sent, context.moment()));
             } else {
                 beginRound(); // the reads may predate the new phase
             }
@@ -188,12 +188,11 @@ final class AdminLoop {
                 reads.pending++;
             }
             call(server, new Call.ReadLocked(alias, server), result -> {
-                ServerStatus status = result.value().value();
-                if (status == null) {
+                outcomes.put(server, result.value());
+                if (result.value().value() == null) {
                     isConfirmed &= !responsive.remove(server);
                 } else {
                     responsive.add(server);
-                    statuses.put(server, status);
                 }
                 if (awaited.remove(server)) {
                     reads.completeOne();

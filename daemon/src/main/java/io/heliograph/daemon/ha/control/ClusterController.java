@@ -10,6 +10,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Forecast.Reaction;
 import io.heliograph.daemon.ha.model.Hook;
@@ -28,6 +29,7 @@ import io.heliograph.daemon.ha.rules.Attempt;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Isolation;
@@ -45,7 +47,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -116,6 +117,9 @@ final class ClusterController {
         /** The master's status when it was last writable. A restart turns semi-sync off. */
         private @Nullable ServerStatus lastWritable;
 
+        /** See {@link Candidates.Observations#excluded}. */
+        private Set<HostPort> excluded = Set.of();
+
         Tenure(HostPort master) {
             this.master = master;
             this.evidence = new Evidence(master);
@@ -147,7 +151,7 @@ final class ClusterController {
         this.probes = probes;
         this.hooks = settings.hooks();
         this.hookSlot = new HookSlot(alias, context);
-        this.loop = new AdminLoop(alias, context, () -> aliases().keySet(), this::decide);
+        this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning, settings.dataCentre());
     }
 
@@ -172,6 +176,7 @@ final class ClusterController {
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
+                    rememberExcluded(cluster);
                 }
                 advance();
             }
@@ -221,15 +226,18 @@ final class ClusterController {
             loop.hurry();
         }
         loop.tick();
-        Map<HostPort, ProbeResult> view = cluster.isDemoting() && loop.isRunning() ? Map.of() : ownView(cluster);
+        if (cluster.isDemoting() && loop.isRunning()) {
+            return;
+        }
+        ClusterView view = ownView(cluster);
         maintainSemiSync(cluster, view);
         if (!loop.isRunning()
                 && (cluster.isReparenting()
                         || dueFailover(cluster, view).isPresent()
                         || !repairs(cluster, view).isEmpty())) {
-            loop.start(cluster.monitoring().orElseThrow().servers().stream()
+            loop.start(view.servers().keySet().stream()
                     .filter(server ->
-                            !view.containsKey(server) || view.get(server).isReachable())
+                            view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
                     .toList());
         }
     }
@@ -272,9 +280,10 @@ final class ClusterController {
             return Optional.of(new Readiness.Blocked(
                     List.of(new Blocker(Blocker.Kind.NO_QUORUM, "this node reaches no majority of the nodes"))));
         }
-        Map<HostPort, ProbeResult> view = ownView(cluster);
-        return view.keySet().containsAll(cluster.monitoring().orElseThrow().servers())
-                ? Optional.of(assess(state, cluster, view).readiness())
+        return probes.report(alias)
+                        .keySet()
+                        .containsAll(cluster.monitoring().orElseThrow().servers())
+                ? Optional.of(assess(state, cluster, ownView(cluster)).readiness())
                 : Optional.empty();
     }
 
@@ -282,12 +291,11 @@ final class ClusterController {
     Optional<Forecast> forecast(DryRun dryRun) {
         ReplicatedState state = dryRun.after();
         return clusterIn(state).map(cluster -> {
-            Map<HostPort, ProbeResult> view = ownView(cluster);
+            ClusterView view = ownView(cluster);
             RegisteredCluster settled =
                     Reconcile.afterExclusions(cluster, view, context.now().millis());
             Readiness readiness = readiness(state, settled).orElse(null);
-            boolean isReachable = view.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
-                    .isReachable();
+            boolean isReachable = view.isReachable(cluster.master().address());
             List<Blocker> holds = holds(state);
             Reaction reaction = Reaction.NONE;
             if (dueFailover(state, cluster, view, false).isPresent()) {
@@ -343,13 +351,13 @@ final class ClusterController {
         Evidence evidence = tenure(cluster).evidence;
         NodeContact contact = context.contact();
         if (!server.equals(cluster.master().address())) {
-            evidence.observeReplica(server, probes.report(alias), result.received());
+            evidence.observeReplica(server, Replicas.view(cluster, probes.report(alias)), result.received());
         } else if (contact != null
                 && (result.value().state() == Outcome.State.OK || result.value().state() == Outcome.State.ERROR)) {
             List<HostPort> promotable = SelfFence.promotable(
                     cluster, context.state().pausedUntil(cluster), context.now().millis());
             evidence.setSelfFencing(new MasterEvidence.SelfFencing(
-                    SelfFence.leaseReplicas(promotable, probes.report(alias)),
+                    SelfFence.leaseReplicas(promotable, Replicas.view(cluster, probes.report(alias))),
                     contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
             // any node may propose this; the revision and the leader's barriers decide
             if (localFence.needsRepromotion(cluster) && !isCommitting) {
@@ -365,13 +373,13 @@ final class ClusterController {
 
     /** See {@link Attempt#setSelfFencedAt}. The lease of a cut-off node ends with its quorum, or with the replicas' connections. */
     private @Nullable Moment selfFencedAt(
-            RegisteredCluster cluster, Isolation isolation, Sample<Map<HostPort, ServerStatus>> replicas) {
+            RegisteredCluster cluster, Isolation isolation, Sample<ClusterView> replicas) {
         Moment dead = tenure(cluster).deadSince;
         return isolation.isRefusing()
                 ? replicas.sent()
                 : tenure(cluster)
                         .evidence
-                        .detachedSince(replicas.value().keySet())
+                        .detachedSince(replicas.value().reachable())
                         .filter(detached -> dead != null)
                         .map(detached ->
                                 Collections.max(List.of(detached, dead)).plus(Isolation.PROMOTION_DELAY))
@@ -381,28 +389,28 @@ final class ClusterController {
     // ---- the leader
 
     /** One round of the {@link AdminLoop}. */
-    private void decide(Sample<Map<HostPort, ServerStatus>> statuses) {
+    private void decide(Sample<Map<HostPort, Outcome<ServerStatus>>> reads) {
         RegisteredCluster cluster = cluster().orElse(null);
         if (cluster == null) {
             close();
             return;
         }
-        Map<HostPort, ProbeResult> view =
-                Replicas.view(cluster, probes.names(cluster, statuses.value()), statuses.value());
-        aliases().forEach(view::putIfAbsent);
+        ServerNames names = probes.names(cluster, Outcome.successes(reads.value()));
+        ClusterView view = Replicas.view(cluster, ClusterView.Basis.LOCKED_READS, names, reads.value())
+                .withAliases(Replicas.view(cluster, probes.report(alias)).aliases());
         Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
-            begin(cluster, failover.get(), !view.containsKey(cluster.master().address()));
+            begin(cluster, failover.get(), !view.isReachable(cluster.master().address()));
         } else if (cluster.isReparenting()) {
             List<Action.Run> repairs = phase(cluster) == Reparent.Phase.REPOINTING ? repairs(cluster, view) : List.of();
             Execution current = execution(cluster);
             Assessment assessment = assess(context.state(), cluster, ownView(cluster));
-            current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), statuses));
-            current.attempt().setMissingPrivileges(missingPrivileges);
+            current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), reads.with(view)));
+            current.attempt().setObservations(observations(cluster));
             current.round(
                     new Round(
                             cluster,
-                            statuses.with(view),
+                            reads.with(view),
                             current.attempt(),
                             assessment.loss(),
                             context.state(),
@@ -411,7 +419,7 @@ final class ClusterController {
                     repairs);
         } else {
             List<Action.Run> repairs = repairs(cluster, view);
-            Map<HostPort, ProbeResult> probed = ownView(cluster);
+            ClusterView probed = ownView(cluster);
             if (!repairs.isEmpty()) {
                 loop.act(cluster, repairs, this::repaired, () -> REPAIR_INTERVAL);
             } else if (dueFailover(cluster, probed).isPresent()
@@ -424,24 +432,24 @@ final class ClusterController {
         }
     }
 
-    private Optional<Reparent> dueFailover(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private Optional<Reparent> dueFailover(RegisteredCluster cluster, ClusterView view) {
         return dueFailover(context.state(), cluster, view, false);
     }
 
     /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted or self-fenced one to itself. */
     private Optional<Reparent> dueFailover(
-            ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> view, boolean isSelfFenced) {
+            ReplicatedState state, RegisteredCluster cluster, ClusterView view, boolean isSelfFenced) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
-        boolean isReachable = probe != null && probe.isReachable();
+        boolean isReachable = probe.isReachable();
         boolean isDead = isFresh(current.lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view);
-        boolean isReadOnly = probe != null && !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
+        boolean isReadOnly = !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
         if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? isReadOnly : isDead)) {
             return Optional.empty();
         }
         Assessment assessment = assess(state, cluster, view);
-        if (probe != null && isReachable) {
+        if (isReachable) {
             // the samples of a master are those in which it was writable
             List<Step> outage = assessment.loss().positions().stream()
                     .limit(1)
@@ -474,7 +482,7 @@ final class ClusterController {
     }
 
     /** A master that hangs, or is cut off, has been silent for seconds when its replicas time out. These count towards the delay. */
-    private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, ClusterView view) {
         Streak dead = tenure(cluster).deadStreak;
         if (!dead.heldFor(DEAD_CONFIRMATION)) {
             return false;
@@ -489,36 +497,33 @@ final class ClusterController {
                 || (isOneFailure && silent.compareTo(failoverDelay(cluster).plus(PROBE_TIMEOUT)) >= 0);
     }
 
-    private Reparent automatic(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, GtidSet minimum, String cause) {
+    private Reparent automatic(RegisteredCluster cluster, ClusterView view, GtidSet minimum, String cause) {
         HostPort master = cluster.master().address();
         boolean isAsynchronous = cluster.policy().maxDataLossMillis() > 0;
         String minimumGtids = isAsynchronous ? minimum.toString() : "";
-        Map<HostPort, ProbeResult> reachable = new HashMap<>(view);
-        reachable.values().removeIf(each -> !each.isReachable());
+
         return Reparent.of(
                 Reparent.Kind.AUTOMATIC_FAILOVER,
                 master,
                 master,
                 new Reparent.Baseline(
                         isAsynchronous
-                                ? Replicas.semiSync(cluster, reachable, semiSyncSource(cluster, reachable))
+                                ? Replicas.semiSync(cluster, view, semiSyncSource(cluster, view))
                                 : cluster.semiSync(),
                         isAsynchronous,
                         List.of(),
-                        Replicas.stopped(cluster, reachable),
+                        Replicas.stopped(cluster, view),
                         minimumGtids),
                 "automatic failover: " + cause);
     }
 
     /** The status with the master's semi-sync settings, or a replica's if this node has never seen it writable; null without semi-sync. */
-    private @Nullable ServerStatus semiSyncSource(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private @Nullable ServerStatus semiSyncSource(RegisteredCluster cluster, ClusterView view) {
         ServerStatus master = tenure(cluster).lastWritable;
         if (master != null) {
             return master.isSemiSyncMaster() ? master : null;
         }
-        return cluster.monitoring().orElseThrow().servers().stream()
-                .flatMap(server -> Stream.ofNullable(view.get(server)))
+        return view.results()
                 .map(ProbeResult::server)
                 .filter(ServerStatus::isSemiSyncReplica)
                 .findFirst()
@@ -553,14 +558,13 @@ final class ClusterController {
         return current;
     }
 
-    private List<Action.Run> repairs(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private List<Action.Run> repairs(RegisteredCluster cluster, ClusterView view) {
         long millis = context.now().millis();
         // during a pause, the operator may be rearranging the replicas
         boolean isPaused = context.state().pausedUntil(cluster) > millis;
         Predicate<HostPort> isDead = server -> !isPaused
                 && Optional.ofNullable(probes.report(alias).get(server))
-                        .filter(probe -> probe.state() == ProbeResult.State.UNREACHABLE
-                                && probe.sinceMillis() > ORPHAN_DELAY.toMillis())
+                        .filter(probe -> probe.isDown() && probe.sinceMillis() > ORPHAN_DELAY.toMillis())
                         .isPresent();
         return Stream.concat(
                         Reconcile.repairs(cluster, view, isDead, millis).stream(),
@@ -583,7 +587,7 @@ final class ClusterController {
     }
 
     /** Records in the log what the next failover needs to know about semi-sync, or that it cannot rely on it. */
-    private void maintainSemiSync(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private void maintainSemiSync(RegisteredCluster cluster, ClusterView view) {
         if (cluster.policy().isSuspended()) {
             tenure(cluster).evidence.forgetLostSemiSync();
         }
@@ -615,19 +619,18 @@ final class ClusterController {
 
     // ---- evidence
 
-    private Assessment assess(ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private Assessment assess(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
         boolean hasLostSemiSync =
                 cluster.policy().isAutomatic() && tenure(cluster).evidence.hasLostSemiSync();
         List<MasterEvidence> evidence = evidence(cluster, view);
         Sample<List<Report>> round = tenure(cluster).lastRound;
-        boolean isReachable = view.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
-                .isReachable();
+        boolean isReachable = view.isReachable(cluster.master().address());
         NodeContact contact =
                 round != null && !isReachable && isFresh(round, ROUND_TTL) ? context.contactOf(round) : null;
         return new Assessment(
                 cluster,
                 view,
-                missingPrivileges,
+                observations(cluster),
                 evidence,
                 Isolation.of(cluster, evidence, contact),
                 probes.masterInterval(alias).toMillis(),
@@ -637,14 +640,26 @@ final class ClusterController {
                 hasLostSemiSync);
     }
 
+    private Candidates.Observations observations(RegisteredCluster cluster) {
+        return new Candidates.Observations(missingPrivileges, tenure(cluster).excluded);
+    }
+
+    /** Call when the master has just responded: only then is a replica's fault not a consequence of the master's death. */
+    private void rememberExcluded(RegisteredCluster cluster) {
+        ClusterView view = ownView(cluster);
+        if (view.get(cluster.master().address()).writable() && !cluster.isDemoting()) {
+            tenure(cluster).excluded = Candidates.forReadiness(
+                            cluster, view, observations(cluster), context.now().millis())
+                    .excluded();
+        }
+    }
+
     /** The evidence of all nodes about a dead master; otherwise this node's. */
-    private List<MasterEvidence> evidence(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    private List<MasterEvidence> evidence(RegisteredCluster cluster, ClusterView view) {
         Sample<List<Report>> round = tenure(cluster).lastRound;
         ProbeResult master = view.get(cluster.master().address());
         MasterEvidence own = ownEvidence(cluster);
-        if (round == null
-                || (master != null && master.isReachable())
-                || (!cluster.isDemoting() && !isFresh(round, ROUND_TTL))) {
+        if (round == null || master.isReachable() || (!cluster.isDemoting() && !isFresh(round, ROUND_TTL))) {
             return List.of(own);
         }
         long age = context.moment().since(round.received()).toMillis();
@@ -701,14 +716,15 @@ final class ClusterController {
     }
 
     /** The monitored addresses that lead to the same server as another one. */
-    private Map<HostPort, ProbeResult> aliases() {
-        Map<HostPort, ProbeResult> report = new LinkedHashMap<>(probes.report(alias));
-        report.values().removeIf(probe -> !probe.isAlias());
-        return report;
+    private Set<HostPort> aliases() {
+        return cluster()
+                .map(cluster ->
+                        Replicas.view(cluster, probes.report(alias)).aliases().keySet())
+                .orElse(Set.of());
     }
 
-    private Map<HostPort, ProbeResult> ownView(RegisteredCluster cluster) {
-        return Candidates.withErrantTransactions(cluster, probes.report(alias));
+    private ClusterView ownView(RegisteredCluster cluster) {
+        return ErrantTransactions.mark(cluster, Replicas.view(cluster, probes.report(alias)));
     }
 
     private Tenure tenure(RegisteredCluster cluster) {

@@ -256,9 +256,8 @@ final class Execution {
             all.add(0, writesStopped(context.now(), reparent.from(), round.loss()));
         }
         boolean isDemoted = !reparent.isFailover()
-                && Optional.ofNullable(round.sample().value().get(reparent.from()))
-                        .filter(at -> !at.writable())
-                        .isPresent();
+                && round.sample().value().isReachable(reparent.from())
+                && !round.sample().value().get(reparent.from()).writable();
         if (isDemoted
                 && reparent.with(all).timeline().stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
             // the leader has changed, or the response was lost

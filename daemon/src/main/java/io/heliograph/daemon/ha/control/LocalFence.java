@@ -4,6 +4,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -105,7 +106,7 @@ final class LocalFence {
         HostPort master = cluster.master().address();
         boolean isInDoubt = SelfFence.appliesTo(cluster) && !contact.hasQuorumFor(master);
         probes.setWithoutQuorum(alias, isInDoubt);
-        Map<HostPort, ProbeResult> view = isInDoubt ? probes.report(alias) : Map.of();
+        ClusterView view = Replicas.view(cluster, isInDoubt ? probes.report(alias) : Map.of());
         if (!isInDoubt) {
             selfFence = null;
             failure = null;
@@ -128,9 +129,7 @@ final class LocalFence {
                                 context.moment())
                         .orElse(null);
         review(cluster);
-        noteOverride(
-                view.getOrDefault(master, ProbeResult.NOT_PROBED),
-                selfFence == null || selfFence.isConfirmed(promotable, master, view));
+        noteOverride(view.get(master), selfFence == null || selfFence.isConfirmed(promotable, master, view));
         isDue = replica != null
                 && !isOverridden
                 && isWritable(cluster)

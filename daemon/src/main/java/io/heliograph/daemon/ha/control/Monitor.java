@@ -464,8 +464,8 @@ final class Monitor {
                 return errant;
             }
         }
-        progress.replicaFault = Candidates.of(
-                        cluster, view.withAliases(), context.now().millis())
+        progress.replicaFault = Candidates.forSwitchover(
+                        cluster, view, context.now().millis())
                 .faulty()
                 .map(replica -> new Verdict(null, replica.condition(), replica.message(), replica.server()))
                 // the probe of a replica in a stable cluster can be late

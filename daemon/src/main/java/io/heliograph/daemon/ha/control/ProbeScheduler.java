@@ -106,7 +106,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
 
         boolean isUnreachable() {
-            return last != null && last.outcome().state() == Outcome.State.UNREACHABLE;
+            return last != null && last.outcome().isDown();
         }
     }
 
@@ -409,7 +409,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private static boolean isAlike(Outcome<ServerStatus> one, Outcome<ServerStatus> other) {
         ServerStatus status = one.value();
-        return one.state() == other.state()
+        return (one.state() == other.state() || (one.isDown() && other.isDown()))
                 && (status == null || status.hasRoleOf(other.result().orElseThrow()));
     }
 
@@ -611,7 +611,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 || PromotionDetector.returned(context.state(), cluster, view).isPresent();
         boolean isDifferent = isUrgent
                 || verdict.condition() != Condition.NONE
-                || Candidates.of(cluster, view.withAliases(), context.now().millis())
+                || Candidates.forSwitchover(cluster, view, context.now().millis())
                         .faulty()
                         .isPresent()
                 || PromotionDetector.mustRemember(

@@ -9,26 +9,65 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The servers of one cluster, as a majority of the nodes sees them.
+ * The state of every server of one cluster at one time: the input of all rules. A server about which there is no evidence is {@link
+ * State#NOT_PROBED}; no state is implied by a missing entry.
  *
- * @param servers by address
- * @param reachedByMajority servers that a majority of the nodes has probed successfully
- * @param aliases other addresses of these servers, as a majority sees it
+ * @param basis whose evidence it is
+ * @param servers by address, the monitored ones first and in the cluster's order; without the {@code aliases}
+ * @param reachedByMajority servers that a majority of the nodes has probed successfully; empty unless the basis is {@link Basis#MAJORITY}
+ * @param aliases the addresses that lead to another of the servers, each with that server
  */
 public record ClusterView(
-        Map<HostPort, ProbeResult> servers, Set<HostPort> reachedByMajority, Map<HostPort, HostPort> aliases) {
+        Basis basis,
+        Map<HostPort, ProbeResult> servers,
+        Set<HostPort> reachedByMajority,
+        Map<HostPort, HostPort> aliases) {
+
+    /** Where the results come from. */
+    public enum Basis {
+        /** This node's periodic probes. They can be seconds old, and differ in age. */
+        OWN_PROBES,
+        /** The periodic probes of a majority of the nodes, without variables and relay log positions. */
+        MAJORITY,
+        /** Direct reads, each on the connection that holds the server's lock. Only these justify a statement. */
+        LOCKED_READS,
+        /** Direct reads for one request, without a lock. */
+        PREFLIGHT
+    }
 
     /** Decisions ignore older probe results. Replicas of stable clusters are probed every eight seconds. */
     public static final Duration FRESH = Duration.ofSeconds(10);
+
+    /**
+     * The view of a single node.
+     *
+     * @param monitored all servers of the cluster; one without a result is {@link State#NOT_PROBED}
+     * @param results may include those of {@link ProbeResult#alias}
+     */
+    public static ClusterView of(Basis basis, Collection<HostPort> monitored, Map<HostPort, ProbeResult> results) {
+        ClusterView view = new ClusterView(basis, new LinkedHashMap<>(), Set.of(), new HashMap<>());
+        Stream.concat(monitored.stream(), results.keySet().stream()).forEach(server -> {
+            ProbeResult result = results.getOrDefault(server, ProbeResult.NOT_PROBED);
+            if (result.isAlias()) {
+                view.aliases.put(server, Objects.requireNonNull(result.source()));
+            } else {
+                view.servers.put(server, result);
+            }
+        });
+        return view;
+    }
 
     /**
      * Merges the reports of several nodes. A server is reachable if any node reaches it, and unreachable only if a
@@ -48,9 +87,9 @@ public record ClusterView(
         if (2 * reports.size() <= voters) {
             return Optional.empty();
         }
-        Set<HostPort> addresses = new HashSet<>(monitored);
+        Set<HostPort> addresses = new LinkedHashSet<>(monitored);
         reports.forEach(report -> addresses.addAll(report.keySet()));
-        ClusterView view = new ClusterView(new HashMap<>(), new HashSet<>(), new HashMap<>());
+        ClusterView view = new ClusterView(Basis.MAJORITY, new LinkedHashMap<>(), new HashSet<>(), new HashMap<>());
         for (HostPort server : addresses) {
             List<ProbeResult> all = reports.stream()
                     .flatMap(report -> Stream.ofNullable(report.get(server)))
@@ -99,21 +138,57 @@ public record ClusterView(
         }
         Optional<ProbeResult> response =
                 probes.stream().filter(each -> each.state() == State.FAILED).findFirst();
-        State state =
-                response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? State.UNREACHABLE : State.NOT_PROBED;
+        State down =
+                probes.stream().allMatch(each -> each.state() == State.REFUSING) ? State.REFUSING : State.UNREACHABLE;
+        State state = response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? down : State.NOT_PROBED;
         ProbeResult one = response.orElse(probes.get(0));
         return ProbeResult.without(state, one.note()).withAge(one.ageMillis());
     }
 
-    /** The servers, plus an entry for each alias. */
-    public Map<HostPort, ProbeResult> withAliases() {
-        Map<HostPort, ProbeResult> all = new HashMap<>(servers);
-        aliases.forEach((server, same) -> all.put(server, ProbeResult.alias(same, false)));
-        return all;
+    /** Returns a copy in which each server has the result of {@code change}. */
+    public ClusterView map(BiFunction<HostPort, ProbeResult, ProbeResult> change) {
+        Map<HostPort, ProbeResult> changed = new LinkedHashMap<>(servers);
+        changed.replaceAll(change);
+        return new ClusterView(basis, changed, reachedByMajority, aliases);
     }
 
+    /** Returns a copy that also knows these aliases, each with the server that it leads to. */
+    public ClusterView withAliases(Map<HostPort, HostPort> more) {
+        ClusterView view =
+                new ClusterView(basis, new LinkedHashMap<>(servers), reachedByMajority, new HashMap<>(aliases));
+        view.servers.keySet().removeAll(more.keySet());
+        view.aliases.putAll(more);
+        return view;
+    }
+
+    /** {@link ProbeResult#NOT_PROBED} for null, an alias, and a server outside the cluster. */
     public ProbeResult get(@Nullable HostPort server) {
         return server == null ? ProbeResult.NOT_PROBED : servers.getOrDefault(server, ProbeResult.NOT_PROBED);
+    }
+
+    public Stream<ProbeResult> results() {
+        return servers.values().stream();
+    }
+
+    /** The servers whose status is known, in the cluster's order. */
+    public List<HostPort> reachable() {
+        return servers.keySet().stream().filter(this::isReachable).toList();
+    }
+
+    public boolean isReachable(@Nullable HostPort server) {
+        return get(server).isReachable();
+    }
+
+    /**
+     * Whether a server counts as down. In a probe, an error is a sign of life. A locked read is made only to act on what the probes have
+     * shown, so that there any failure counts.
+     */
+    public boolean isDown(HostPort server) {
+        return basis == Basis.LOCKED_READS ? !isReachable(server) : get(server).isDown();
+    }
+
+    public boolean isAlias(HostPort address) {
+        return aliases.containsKey(address);
     }
 
     /** The top of the running replication chain above a server; in circular replication, the writable member of the ring. */

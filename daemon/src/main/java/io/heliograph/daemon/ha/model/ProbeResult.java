@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param note the replication lag, or the probe's or replication's error; for display
  * @param server the status that it reported; {@link ServerStatus#UNKNOWN} unless it is reachable
  * @param history the times of its earlier role changes
- * @param errant its errant transactions; empty unless set by {@link Candidates#withErrantTransactions}
+ * @param errant its errant transactions; empty unless set by {@code ErrantTransactions}
  */
 public record ProbeResult(
         State state,
@@ -40,10 +40,14 @@ public record ProbeResult(
         REACHABLE,
         /** The server did not respond to this node or, in a merged result, to a majority of the nodes. */
         UNREACHABLE,
+        /** Its host responded that nothing listens on the port; in a merged result, to every node that probed it. */
+        REFUSING,
         /** The server responded with an error, such as "too many connections". */
         FAILED,
         /** Too few nodes have probed the server recently. */
-        NOT_PROBED
+        NOT_PROBED,
+        /** A different server responded, or one that has lost its data. No statement may run on it. Only direct reads check this. */
+        OTHER_IDENTITY
     }
 
     /** Source of a PostgreSQL standby whose WAL receiver is disconnected, and so reports no source. */
@@ -79,6 +83,7 @@ public record ProbeResult(
         State state =
                 switch (outcome.state()) {
                     case UNREACHABLE -> State.UNREACHABLE;
+                    case REFUSED -> State.REFUSING;
                     case NOT_SENT -> State.NOT_PROBED;
                     case OK, ERROR -> State.FAILED;
                 };
@@ -98,6 +103,11 @@ public record ProbeResult(
 
     public boolean isReachable() {
         return state == State.REACHABLE;
+    }
+
+    /** Whether the server gave no sign of life: it is silent, or its port refuses connections. */
+    public boolean isDown() {
+        return state == State.UNREACHABLE || state == State.REFUSING;
     }
 
     /** This node's account on the server, as MySQL and MariaDB report it; empty for PostgreSQL. */

@@ -7,13 +7,19 @@ import java.util.List;
 public sealed interface Readiness {
 
     /**
-     * The failover would promote {@code candidate}, or a replica that has received more by then.
+     * The failover would promote {@code candidate}, or another of the {@code candidates} that has received more by then.
      *
      * @param reason why it ranks first
+     * @param candidates all replicas that it may promote, in the cluster's order
      * @param worstCaseLossMillis the period of acknowledged writes that may be lost; 0 with semi-sync
      * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line each
      */
-    record Ready(HostPort candidate, String reason, long worstCaseLossMillis, List<String> warnings)
+    record Ready(
+            HostPort candidate,
+            String reason,
+            List<HostPort> candidates,
+            long worstCaseLossMillis,
+            List<String> warnings)
             implements Readiness {}
 
     /**

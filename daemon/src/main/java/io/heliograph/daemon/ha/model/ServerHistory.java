@@ -141,7 +141,7 @@ public record ServerHistory(
                 same.aliveAt = at;
                 same.unreachableSince = null;
             }
-            boolean isUnreachable = probe.state() == ProbeResult.State.UNREACHABLE;
+            boolean isUnreachable = probe.isDown();
             entry.unreachableSince = isUnreachable ? Objects.requireNonNullElse(entry.unreachableSince, at) : null;
             if (!probe.isReachable()) {
                 return;

@@ -5,6 +5,7 @@ import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -13,7 +14,6 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -22,7 +22,6 @@ import java.util.stream.Stream;
  * the leader starts the failover if and only if it is {@link Readiness.Ready}.
  *
  * @param view the latest result of each server, with errant transactions
- * @param missingPrivileges by server; no entry if none are missing, or that is unknown
  * @param evidence of each node that cannot reach the master; otherwise this node's
  * @param isolation whether the master may be isolated, and what would fence it
  * @param probeIntervalMillis between two probes of the master
@@ -33,8 +32,8 @@ import java.util.stream.Stream;
  */
 public record Assessment(
         RegisteredCluster cluster,
-        Map<HostPort, ProbeResult> view,
-        Map<HostPort, MissingPrivileges> missingPrivileges,
+        ClusterView view,
+        Candidates.Observations observations,
         List<MasterEvidence> evidence,
         Isolation isolation,
         long probeIntervalMillis,
@@ -43,14 +42,9 @@ public record Assessment(
         boolean hasHook,
         boolean hasLostSemiSync) {
 
-    private static final ProbeResult UNREACHABLE = ProbeResult.without(ProbeResult.State.UNREACHABLE, "");
-
     public Readiness readiness() {
-        Candidates candidates = Candidates.of(cluster, view, millis);
-        List<HostPort> eligible = candidates.eligible().stream()
-                .filter(server -> !Candidates.isInOtherDataCentre(cluster, server))
-                .filter(server -> !missingOn(server).preventsPromotion())
-                .toList();
+        Candidates candidates = Candidates.forReadiness(cluster, view, observations, millis);
+        List<HostPort> eligible = candidates.eligible();
         List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
 
         List<Blocker> blockers = new ArrayList<>();
@@ -82,11 +76,12 @@ public record Assessment(
             return new Readiness.Blocked(blockers);
         }
         Ranking ranking = new Ranking(cluster, view);
-        HostPort best = ranking.best(safe).orElseThrow();
-        List<String> warnings = warnings(safe);
+        List<HostPort> listed = candidates.withFewestDrawbacks(safe);
+        HostPort best = ranking.best(listed).orElseThrow();
+        List<String> warnings = warnings(candidates, safe);
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
-                best, ranking.reason(best, safe), cluster.policy().maxDataLossMillis(), warnings);
+                best, ranking.reason(best, listed), listed, cluster.policy().maxDataLossMillis(), warnings);
     }
 
     /**
@@ -106,7 +101,7 @@ public record Assessment(
                 && pausedUntil <= millis
                 && Replicas.rival(cluster, view, server -> false).isEmpty()
                 // replicas of a server that is gone suggest that an operator had promoted it
-                && view.values().stream()
+                && view.results()
                         .allMatch(at -> at.source() == null || at(at.source()).isReachable());
     }
 
@@ -173,22 +168,20 @@ public record Assessment(
         return candidates.all().stream()
                 .map(each -> {
                     HostPort server = each.server();
-                    if (each.isEligible() && missingOn(server).preventsPromotion()) {
+                    Blocker.Kind kind = each.blockers().get(0).kind();
+                    if (kind == Blocker.Kind.MISSING_PRIVILEGES) {
                         return privilegeBlocker(server, "no replica can be promoted: ");
-                    } else if (each.isEligible()) {
+                    } else if (kind == Blocker.Kind.OTHER_DATA_CENTRE) {
                         return new Blocker(
                                 Blocker.Kind.OTHER_DATA_CENTRE,
                                 server,
-                                "no replica can be promoted: " + server + " is not in the data centre of the master",
+                                "no replica can be promoted: " + each.message(),
                                 "heliograph cluster configure " + cluster.alias() + " --no-same-dc-only");
                     }
-                    Blocker.Kind kind = each.blockers().get(0).kind();
                     String command = kind == Blocker.Kind.MAINTENANCE
                                     && each.blockers().size() == 1
                             ? "heliograph resume --server " + server
-                            : isMasterAlive()
-                                            || !at(server).isReachable()
-                                            || !at(server).server().isPromotable()
+                            : isMasterAlive() || !candidates.canBeForced(server)
                                     ? ""
                                     : "heliograph failover " + cluster.alias() + " --candidate " + server + " --force";
                     return new Blocker(kind, server, "no replica can be promoted: " + each.message(), command);
@@ -198,9 +191,7 @@ public record Assessment(
     }
 
     private MissingPrivileges missingOn(HostPort server) {
-        return at(server).isReachable()
-                ? missingPrivileges.getOrDefault(server, MissingPrivileges.NONE)
-                : MissingPrivileges.NONE;
+        return at(server).isReachable() ? observations.missingOn(server) : MissingPrivileges.NONE;
     }
 
     private Blocker privilegeBlocker(HostPort server, String effect) {
@@ -401,7 +392,7 @@ public record Assessment(
 
     // ---- warnings
 
-    private List<String> warnings(List<HostPort> candidates) {
+    private List<String> warnings(Candidates candidates, List<HostPort> safe) {
         List<String> warnings = new ArrayList<>();
         Stream.concat(Stream.of(master()), replicas())
                 .filter(server -> !missingOn(server).isEmpty())
@@ -419,7 +410,7 @@ public record Assessment(
                 && (isAsynchronous()
                         ? (!canBeFenced() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
-        if (isUnconfirmed || candidates.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
+        if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
             warnings.add("if the master's whole data centre, "
                     + placement.dataCentres().get(master()) + ", fails, there is no automatic failover");
         }
@@ -427,7 +418,8 @@ public record Assessment(
             warnings.addAll(fencingWarnings());
         }
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
-            if (!at(server).server().isPromotable() || !at(server).errant().isEmpty()) {
+            if (at(server).isReachable()
+                    && (!candidates.canBeForced(server) || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
                 warnings.add(
                         server
                                 + " sends ACKs, but cannot pass transactions on: the failover is blocked if only it has the last one");
@@ -480,17 +472,16 @@ public record Assessment(
         return cluster.master().address();
     }
 
-    /** An error is a sign of life. */
     private boolean isMasterAlive() {
-        return at(master()).state() != ProbeResult.State.UNREACHABLE;
+        return !view.isDown(master());
     }
 
     private Stream<HostPort> replicas() {
         return cluster.monitoring().orElseThrow().servers().stream()
-                .filter(server -> !server.equals(master()) && !at(server).isAlias());
+                .filter(server -> !server.equals(master()) && !view.isAlias(server));
     }
 
     private ProbeResult at(HostPort server) {
-        return view.getOrDefault(server, UNREACHABLE);
+        return view.get(server);
     }
 }

@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -75,7 +74,7 @@ public final class Attempt {
     @Nullable
     Moment selfFencedAt;
 
-    Map<HostPort, MissingPrivileges> missingPrivileges = Map.of();
+    Candidates.Observations observations = Candidates.Observations.NONE;
 
     int clientChecks;
     boolean hasEnabledEvents;
@@ -192,8 +191,8 @@ public final class Attempt {
         selfFencedAt = moment;
     }
 
-    public void setMissingPrivileges(Map<HostPort, MissingPrivileges> missing) {
-        missingPrivileges = missing;
+    public void setObservations(Candidates.Observations latest) {
+        observations = latest;
     }
 
     public void setDisabledEvents(Set<String> events) {

@@ -1,41 +1,69 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The replicas of a cluster, each with the blockers that prevent its promotion. The API, switchovers and failovers all
- * use this one evaluation.
+ * Decides which replicas may be promoted, and why the others may not. Readiness, preflight checks, a running failover and the lease of
+ * self-fencing all ask this class; {@link Ranking} orders the candidates.
  *
- * @param all one for each monitored server other than the master
- * @param misconfigured servers whose settings would make an automatic failover slow or unsafe
+ * <p>A replica can have <em>faults</em>, which its status shows, and <em>restrictions</em>, which come from the cluster's settings. Both
+ * are blockers, unless the operator's request overrides them. What blockers remain decides its {@link Standing}.
  */
-public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
+public final class Candidates {
 
     /** With more replication lag, a switchover would block writes for too long. */
     static final int MAX_LAG_SECONDS = 10;
     /** With more replication lag, the cluster has the condition {@link Condition#REPLICA_LAGGING}. */
     private static final int LAG_WARNING_SECONDS = 60;
 
-    private static final ProbeResult NOT_PROBED = ProbeResult.without(ProbeResult.State.NOT_PROBED, "");
+    /** A replica with only these blockers has the master's transactions, and can send them to a candidate. */
+    private static final Set<Kind> DONOR_BLOCKERS = EnumSet.of(
+            Kind.NO_PROMOTE,
+            Kind.MAINTENANCE,
+            Kind.OTHER_DATA_CENTRE,
+            Kind.MISSING_PRIVILEGES,
+            Kind.INVALID_CANDIDATE,
+            Kind.DUPLICATE_SERVER_ID);
+
+    /** What a replica may do in a reparent. */
+    public enum Standing {
+        /** It may be promoted. */
+        CANDIDATE,
+        /** It may not be promoted, but a candidate may fetch transactions from it. */
+        DONOR,
+        EXCLUDED
+    }
+
+    /** Why a candidate is promoted only if no other one can be; the most serious first. */
+    enum Drawback {
+        /** The operator has overridden that blocker. */
+        MAINTENANCE,
+        /** The operator has overridden that blocker. */
+        DUPLICATE_SERVER_ID,
+        /** See {@link Observations#excluded}. */
+        EXCLUDED_BY_READINESS
+    }
 
     /**
      * A replica, evaluated for promotion.
@@ -45,9 +73,17 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
      */
     public record Candidate(HostPort server, List<Blocker> blockers, Condition condition) {
 
-        /** The message of the first blocker; empty if there is none. */
-        public String blocker() {
-            return blockers.isEmpty() ? "" : blockers.get(0).message();
+        public Standing standing() {
+            if (blockers.isEmpty()) {
+                return Standing.CANDIDATE;
+            }
+            return blockers.stream().map(Blocker::kind).allMatch(DONOR_BLOCKERS::contains)
+                    ? Standing.DONOR
+                    : Standing.EXCLUDED;
+        }
+
+        public boolean isEligible() {
+            return blockers.isEmpty();
         }
 
         /** Whether it has blockers, and the operator may ignore all of them. */
@@ -56,8 +92,13 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
                     && blockers.stream().allMatch(each -> each.kind().isIgnorable());
         }
 
-        public boolean isEligible() {
-            return blockers.isEmpty();
+        boolean has(Kind kind) {
+            return blockers.stream().anyMatch(each -> each.kind() == kind);
+        }
+
+        /** The message of the first blocker; empty if there is none. */
+        public String blocker() {
+            return blockers.isEmpty() ? "" : blockers.get(0).message();
         }
 
         /** The server's address, followed by {@link #blocker}. */
@@ -67,274 +108,394 @@ public record Candidates(List<Candidate> all, List<Candidate> misconfigured) {
     }
 
     /**
-     * @param cluster must be monitored
-     * @param view probe results by server; a missing master counts as unreachable, a missing replica as not probed
-     * @param millis the wall clock, for maintenance
+     * What a node has learned before an automatic failover, and no status shows.
+     *
+     * @param missingPrivileges by server; no entry if none are missing, or that is unknown
+     * @param excluded the replicas that readiness excluded when the master last responded. Replication lag and stopped threads are no
+     *     longer faults once the master is dead
      */
-    public static Candidates of(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, long millis) {
-        HostPort master = cluster.master().address();
-        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
-        return new Candidates(
-                servers.stream()
-                        .filter(server -> !server.equals(master))
-                        .filter(server ->
-                                !view.containsKey(server) || !view.get(server).isAlias())
-                        .map(server -> evaluate(cluster, server, view, millis))
-                        .toList(),
-                servers.stream()
-                        .filter(server -> cluster.policy().isAutomatic() && !cluster.isReparenting())
-                        // the master's settings matter only if semi-sync must prove zero loss
-                        .filter(server -> cluster.policy().maxDataLossMillis() == 0 || !server.equals(master))
-                        .flatMap(server -> view.getOrDefault(server, NOT_PROBED).server().failoverWarnings().stream()
-                                .map(text ->
-                                        fault(server, Kind.REPLICATION_SETTINGS, text, Condition.FAILOVER_UNAVAILABLE)))
-                        .toList());
+    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, Set<HostPort> excluded) {
+
+        public static final Observations NONE = new Observations(Map.of(), Set.of());
+
+        MissingPrivileges missingOn(HostPort server) {
+            return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);
+        }
+    }
+
+    private record Fault(Blocker blocker, Condition condition) {
+        Fault(Kind kind, String message, Condition condition) {
+            this(new Blocker(kind.about(message), message), condition);
+        }
+    }
+
+    private final RegisteredCluster cluster;
+    private final ClusterView view;
+    private final Request request;
+    private final Observations observations;
+    private final long millis;
+    private final HostPort master;
+    /** What the replicas are compared with; {@link ProbeResult#NOT_PROBED} for a master that is being replaced. */
+    private final ProbeResult masterProbe;
+
+    private final Map<HostPort, Candidate> replicas = new LinkedHashMap<>();
+
+    private Candidates(
+            RegisteredCluster cluster,
+            ClusterView view,
+            Request request,
+            Observations observations,
+            boolean isMasterReplaced,
+            long millis) {
+        this.cluster = cluster;
+        this.view = view;
+        this.request = request;
+        this.observations = observations;
+        this.millis = millis;
+        this.master = cluster.master().address();
+        this.masterProbe = isMasterReplaced ? ProbeResult.NOT_PROBED : view.get(master);
+        replicasOf(cluster)
+                .filter(server -> !view.isAlias(server))
+                .forEach(server -> replicas.put(server, evaluate(server)));
+    }
+
+    /**
+     * The candidates of a switchover without options.
+     *
+     * @param cluster must be monitored
+     * @param millis the wall clock, for maintenance; in milliseconds since 1970
+     */
+    public static Candidates forSwitchover(RegisteredCluster cluster, ClusterView view, long millis) {
+        return forRequest(cluster, view, Request.switchover(null, Set.of(), ""), Observations.NONE, millis);
+    }
+
+    /** The candidates of an automatic failover, if the master died now. See {@link #forSwitchover} for the parameters. */
+    public static Candidates forReadiness(
+            RegisteredCluster cluster, ClusterView view, Observations observations, long millis) {
+        return new Candidates(cluster, view, Request.AUTOMATIC, observations, false, millis);
+    }
+
+    /** The candidates of a reparent that is requested or running. Those of a failover need not be connected to the master. */
+    static Candidates forRequest(
+            RegisteredCluster cluster, ClusterView view, Request request, Observations observations, long millis) {
+        return new Candidates(cluster, view, request, observations, request.isFailover(), millis);
+    }
+
+    /** The replicas that the cluster's settings allow an automatic failover to promote, whatever their state. */
+    static List<HostPort> allowedBySettings(RegisteredCluster cluster, long millis) {
+        return replicasOf(cluster)
+                .filter(server -> !cluster.policy().noPromote().contains(server)
+                        && !cluster.isInMaintenance(server, millis)
+                        && !isInOtherDataCentre(cluster, server))
+                .toList();
+    }
+
+    // ---- results
+
+    /** One for each monitored server other than the master and the aliases, in the cluster's order. */
+    public List<Candidate> all() {
+        return List.copyOf(replicas.values());
+    }
+
+    public Optional<Candidate> get(HostPort server) {
+        return Optional.ofNullable(replicas.get(server));
+    }
+
+    /** The replicas without a blocker. */
+    public List<HostPort> eligible() {
+        return matching(Candidate::isEligible);
+    }
+
+    List<HostPort> donors() {
+        return matching(each -> each.standing() == Standing.DONOR);
+    }
+
+    /** The result for {@link Observations#excluded}. A server that has not been probed is not among them. */
+    public Set<HostPort> excluded() {
+        return Set.copyOf(matching(each -> each.standing() == Standing.EXCLUDED
+                && view.get(each.server()).state() != ProbeResult.State.NOT_PROBED));
+    }
+
+    /** The reachable replicas that can have transactions of the master, even if they are excluded. */
+    List<HostPort> members() {
+        return matching(each -> view.isReachable(each.server()) && !each.has(Kind.WRONG_SOURCE));
+    }
+
+    /** Whether a server is a candidate or a donor. */
+    boolean canPassOn(HostPort server) {
+        return get(server).filter(each -> each.standing() != Standing.EXCLUDED).isPresent();
+    }
+
+    /** Whether {@code failover --force} accepts a server that the operator names. Otherwise its relay log is of no use. */
+    boolean canBeForced(HostPort server) {
+        return view.isReachable(server) && view.get(server).server().isPromotable();
+    }
+
+    boolean has(HostPort server, Kind blocker) {
+        return get(server).filter(each -> each.has(blocker)).isPresent();
+    }
+
+    boolean has(HostPort server, Drawback drawback) {
+        return switch (drawback) {
+            case MAINTENANCE -> cluster.isInMaintenance(server, millis);
+            case DUPLICATE_SERVER_ID -> twinOf(server).isPresent();
+            case EXCLUDED_BY_READINESS -> !masterProbe.writable()
+                    && observations.excluded().contains(server);
+        };
+    }
+
+    /** Those of these candidates with the least serious drawbacks; empty only if there is none. */
+    List<HostPort> withFewestDrawbacks(List<HostPort> candidates) {
+        List<HostPort> best = candidates;
+        for (Drawback drawback : Drawback.values()) {
+            List<HostPort> better =
+                    best.stream().filter(server -> !has(server, drawback)).toList();
+            best = better.isEmpty() ? best : better;
+        }
+        return best;
+    }
+
+    /** The servers whose settings would make an automatic failover slow or unsafe. */
+    List<Candidate> misconfigured() {
+        return cluster.monitoring().orElseThrow().servers().stream()
+                .filter(server -> cluster.policy().isAutomatic() && !cluster.isReparenting())
+                // the master's settings matter only if semi-sync must prove zero loss
+                .filter(server -> cluster.policy().maxDataLossMillis() == 0 || !server.equals(master))
+                .flatMap(server -> view.get(server).server().failoverWarnings().stream()
+                        .map(text -> new Candidate(
+                                server,
+                                List.of(new Blocker(Kind.REPLICATION_SETTINGS, text)),
+                                Condition.FAILOVER_UNAVAILABLE)))
+                .toList();
+    }
+
+    /** The first server that has a condition. */
+    public Optional<Candidate> faulty() {
+        return Stream.concat(replicas.values().stream(), misconfigured().stream())
+                .filter(each -> each.condition() != Condition.NONE)
+                .findFirst();
+    }
+
+    private List<HostPort> matching(Predicate<Candidate> filter) {
+        return replicas.values().stream().filter(filter).map(Candidate::server).toList();
+    }
+
+    // ---- the rules
+
+    private Candidate evaluate(HostPort server) {
+        List<Fault> faults = faults(server);
+        List<Blocker> blockers = new ArrayList<>(restrictionsOfServer(server));
+        faults.forEach(fault -> blockers.add(fault.blocker()));
+        blockers.addAll(restrictionsOfRequest(server));
+        blockers.removeIf(blocker -> isOverridden(blocker.kind(), server));
+        boolean isIntentional = faults.isEmpty() || cluster.isInMaintenance(server, millis);
+        return new Candidate(
+                server,
+                List.copyOf(blockers),
+                isIntentional ? Condition.NONE : faults.get(0).condition());
+    }
+
+    private boolean isOverridden(Kind blocker, HostPort server) {
+        return switch (blocker) {
+            case NO_PROMOTE, ERRANT_TRANSACTIONS -> request.isForced() && server.equals(request.candidate());
+            case WRONG_SOURCE, DUPLICATE_SERVER_ID -> request.isForced();
+            default -> request.ignores(blocker);
+        };
+    }
+
+    /** What the operator has said about this server. */
+    private List<Blocker> restrictionsOfServer(HostPort server) {
+        List<Blocker> blockers = new ArrayList<>();
+        if (cluster.policy().noPromote().contains(server)) {
+            blockers.add(new Blocker(
+                    Kind.NO_PROMOTE, "is excluded from promotion (heliograph cluster configure --no-promote)"));
+        }
+        if (cluster.isInMaintenance(server, millis)) {
+            blockers.add(new Blocker(
+                    Kind.MAINTENANCE,
+                    "is in maintenance " + Blocker.until(cluster.restrictions().pausedUntil(server))));
+        }
+        return blockers;
+    }
+
+    /** What keeps only this kind of reparent from the server. */
+    private List<Blocker> restrictionsOfRequest(HostPort server) {
+        List<Blocker> blockers = new ArrayList<>();
+        if (request.candidate() != null && !server.equals(request.candidate())) {
+            blockers.add(new Blocker(Kind.INVALID_CANDIDATE, "is not the candidate that the operator has named"));
+        }
+        if (request.isAutomatic() && observations.missingOn(server).preventsPromotion()) {
+            blockers.add(
+                    new Blocker(Kind.MISSING_PRIVILEGES, "denies Heliograph's user the privileges for a promotion"));
+        }
+        if (request.isAutomatic() && isInOtherDataCentre(cluster, server)) {
+            blockers.add(new Blocker(Kind.OTHER_DATA_CENTRE, "is not in the data centre of the master"));
+        }
+        return blockers;
+    }
+
+    /** The most fundamental first. */
+    private List<Fault> faults(HostPort server) {
+        ProbeResult probe = view.get(server);
+        if (!probe.isReachable()) {
+            return List.of(unusable(probe));
+        }
+        ServerStatus status = probe.server();
+        List<Fault> faults = new ArrayList<>();
+        twinOf(server)
+                .ifPresent(twin -> faults.add(new Fault(
+                        Kind.DUPLICATE_SERVER_ID,
+                        "has the same server_id or server_uuid as " + twin + ", which makes replication skip writes",
+                        Condition.REPLICA_PROBE_FAILED)));
+        if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
+            faults.add(
+                    new Fault(Kind.UNRELATED_DATA, "has the data of another cluster", Condition.ERRANT_TRANSACTIONS));
+        }
+        replicationFault(server).ifPresent(faults::add);
+        for (List<String> reasons : List.of(status.replicationBlockers(), status.promotionBlockers())) {
+            if (!reasons.isEmpty()) {
+                faults.add(new Fault(Kind.REPLICATION_SETTINGS, String.join("; it ", reasons), Condition.NONE));
+            }
+        }
+        errantFault(server).ifPresent(faults::add);
+        // on a faulty replica, these are mostly consequences
+        if (masterProbe.writable() && faults.isEmpty()) {
+            lagFault(status).or(() -> suspectedErrantFault(server)).ifPresent(faults::add);
+        }
+        return faults;
+    }
+
+    private static Fault unusable(ProbeResult probe) {
+        return switch (probe.state()) {
+            case UNREACHABLE, REFUSING -> new Fault(
+                    Kind.PROBE_FAILED, "does not respond: " + probe.note(), Condition.DEAD_REPLICA);
+            case FAILED -> new Fault(
+                    Kind.PROBE_FAILED, "responds with an error: " + probe.note(), Condition.REPLICA_PROBE_FAILED);
+            case OTHER_IDENTITY -> new Fault(Kind.IDENTITY_CHANGED, "has other data than before", Condition.NONE);
+            case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, "has not been probed yet", Condition.NONE);
+        };
+    }
+
+    /** Another server with the same {@code server_id} or {@code server_uuid}. */
+    private Optional<HostPort> twinOf(HostPort server) {
+        String id = view.get(server).server().id();
+        boolean mustBeUnique = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL && !id.isEmpty();
+        return view.servers().keySet().stream()
+                .filter(other -> mustBeUnique && !other.equals(server))
+                .filter(other -> id.equals((other.equals(master) ? masterProbe : view.get(other))
+                        .server()
+                        .id()))
+                .findFirst();
+    }
+
+    private Optional<Fault> replicationFault(HostPort server) {
+        ProbeResult probe = view.get(server);
+        boolean isSourceUnknown = ProbeResult.UNKNOWN.equals(probe.source()); // PostgreSQL without a connection
+        boolean isBelowMaster = masterProbe.isReachable()
+                ? master.equals(probe.source()) || (probe.receiving() && Replicas.isDownstreamOf(server, master, view))
+                : isSourceUnknown || wasBelowMaster(server);
+        if (!isBelowMaster) {
+            boolean isIntentional = probe.source() == null
+                    ? probe.writable()
+                    : probe.receiving() && view.servers().containsKey(probe.source());
+            return Optional.of(new Fault(
+                    Kind.WRONG_SOURCE,
+                    "does not replicate from " + master
+                            + (probe.source() == null || isSourceUnknown ? "" : ", but from " + probe.source()),
+                    isIntentional ? Condition.NONE : Condition.REPLICATION_STOPPED));
+        }
+        // with a dead master, a stopped replica can still apply its relay log
+        boolean hasStopped =
+                !probe.server().sources().isEmpty() && !probe.server().isReplicating();
+        if ((masterProbe.isReachable() && hasStopped) || (masterProbe.writable() && !probe.receiving())) {
+            return Optional.of(new Fault(
+                    Kind.REPLICATION_STOPPED,
+                    "does not replicate" + (probe.note().isEmpty() ? ": replication has stopped" : ": " + probe.note()),
+                    Condition.REPLICATION_STOPPED));
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Whether a server's chain of sources leads to the master that has failed. If the previous reparent has not repointed any replica
+     * yet, the master before it and its replicas hold the acknowledged transactions instead.
+     */
+    private boolean wasBelowMaster(HostPort server) {
+        Reparent last = cluster.reparentOrNull();
+        List<HostPort> earlier = last == null ? List.of() : last.unfinishedMasters();
+        boolean hasReplicas = view.isReachable(master) || view.results().anyMatch(each -> master.equals(each.source()));
+        HostPort top = hasReplicas || earlier.isEmpty() ? master : earlier.get(0);
+        if (Replicas.isDownstreamOf(server, top, view)) {
+            return true;
+        }
+        // the chain ends at an intermediate master that is unreachable, too
+        List<HostPort> known = cluster.monitoring().orElseThrow().eligible();
+        return replicasOf(cluster)
+                .filter(source -> !view.isReachable(source) && Replicas.isDownstreamOf(server, source, view))
+                .anyMatch(source -> (earlier.isEmpty() && known.contains(server) && known.contains(source))
+                        || (cluster.isDemoting() && isRestricted(source))); // a donor
+    }
+
+    private boolean isRestricted(HostPort server) {
+        return !restrictionsOfServer(server).isEmpty()
+                || !restrictionsOfRequest(server).isEmpty();
+    }
+
+    private Optional<Fault> errantFault(HostPort server) {
+        ProbeResult probe = view.get(server);
+        if (!probe.errant().isEmpty()) {
+            return Optional.of(new Fault(
+                    Kind.ERRANT_TRANSACTIONS,
+                    "has errant transactions: " + probe.errant()
+                            + "; if they do not matter, commit empty transactions with these GTIDs on the master",
+                    Condition.ERRANT_TRANSACTIONS));
+        }
+        GtidSet skipped = ErrantTransactions.skipped(probe, view);
+        return skipped.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Fault(
+                        Kind.ERRANT_TRANSACTIONS,
+                        "has skipped " + skipped.size() + " of its own transactions, which a crash had removed: "
+                                + skipped,
+                        Condition.ERRANT_TRANSACTIONS));
+    }
+
+    private static Optional<Fault> lagFault(ServerStatus status) {
+        if (status.lagSeconds() <= MAX_LAG_SECONDS) {
+            return Optional.empty();
+        }
+        // an old master that was reattached by hand
+        String cause = status.fencingAcks() > 0
+                ? "; as a semi-sync master, its applier waits for ACKs (on that server, run set global "
+                        + status.semiSyncVariable(true, "enabled") + " = 0)"
+                : "";
+        return Optional.of(new Fault(
+                Kind.REPLICA_LAGGING,
+                "is " + status.lagSeconds() + " s behind" + cause,
+                status.lagSeconds() > LAG_WARNING_SECONDS ? Condition.REPLICA_LAGGING : Condition.NONE));
+    }
+
+    private Optional<Fault> suspectedErrantFault(HostPort server) {
+        GtidSet suspected =
+                ErrantTransactions.uniqueTo(view.get(server).server().everOriginated(), server, view);
+        return suspected.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Fault(
+                        Kind.SUSPECTED_ERRANT_TRANSACTIONS,
+                        "may have errant transactions, which no other server has: " + suspected
+                                + " (or it was the master before the others were rebuilt)",
+                        Condition.NONE));
     }
 
     /** Whether {@code --same-dc-only} keeps an automatic failover from promoting this server. */
-    static boolean isInOtherDataCentre(RegisteredCluster cluster, HostPort server) {
+    private static boolean isInOtherDataCentre(RegisteredCluster cluster, HostPort server) {
         Placement placement = cluster.monitoring().orElseThrow().placement();
         return placement.isSameDcOnly()
                 && !placement.isSameDataCentre(cluster.master().address(), server);
     }
 
-    /** The replicas without a blocker. */
-    public List<HostPort> eligible() {
-        return all.stream().filter(Candidate::isEligible).map(Candidate::server).toList();
-    }
-
-    public Optional<Candidate> get(HostPort server) {
-        return all.stream().filter(each -> each.server().equals(server)).findFirst();
-    }
-
-    /** The first server that has a condition. */
-    public Optional<Candidate> faulty() {
-        return Stream.concat(all.stream(), misconfigured.stream())
-                .filter(each -> each.condition() != Condition.NONE)
-                .findFirst();
-    }
-
-    private static Candidate evaluate(
-            RegisteredCluster cluster, HostPort server, Map<HostPort, ProbeResult> view, long millis) {
-        ProbeResult probe = view.getOrDefault(server, NOT_PROBED);
-        Candidate fault = fault(cluster, server, probe, view);
-        if (cluster.policy().noPromote().contains(server)) {
-            return fault(
-                    server,
-                    Kind.NO_PROMOTE,
-                    "is excluded from promotion (heliograph cluster configure --no-promote)",
-                    fault.condition());
-        }
-        if (cluster.isInMaintenance(server, millis)) {
-            String maintenance =
-                    "is in maintenance " + Blocker.until(cluster.restrictions().pausedUntil(server));
-            Stream<Blocker> first = Stream.of(new Blocker(Kind.MAINTENANCE, maintenance));
-            return new Candidate(
-                    server, Stream.concat(first, fault.blockers().stream()).toList(), Condition.NONE);
-        }
-        return fault;
-    }
-
-    private static Candidate fault(
-            RegisteredCluster cluster, HostPort server, ProbeResult probe, Map<HostPort, ProbeResult> view) {
-        HostPort master = cluster.master().address();
-        ProbeResult masterProbe = view.getOrDefault(master, ProbeResult.without(ProbeResult.State.UNREACHABLE, ""));
-        ServerStatus status = probe.server();
-        if (!probe.isReachable()) {
-            return switch (probe.state()) {
-                case UNREACHABLE -> fault(
-                        server, Kind.PROBE_FAILED, "does not respond: " + probe.note(), Condition.DEAD_REPLICA);
-                case FAILED -> fault(
-                        server,
-                        Kind.PROBE_FAILED,
-                        "responds with an error: " + probe.note(),
-                        Condition.REPLICA_PROBE_FAILED);
-                default -> fault(server, Kind.PROBE_FAILED, "has not been probed yet", Condition.NONE);
-            };
-        }
-        Optional<HostPort> duplicate = view.entrySet().stream()
-                .filter(other -> cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
-                        && !status.id().isEmpty()
-                        && status.id().equals(other.getValue().server().id())
-                        && !other.getKey().equals(server))
-                .map(Map.Entry::getKey)
-                .findFirst();
-        if (duplicate.isPresent()) {
-            return fault(
-                    server,
-                    Kind.DUPLICATE_SERVER_ID,
-                    "has the same server_id or server_uuid as " + duplicate.get()
-                            + ", which makes replication skip writes",
-                    Condition.REPLICA_PROBE_FAILED);
-        }
-        if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
-            return fault(server, Kind.UNRELATED_DATA, "has the data of another cluster", Condition.ERRANT_TRANSACTIONS);
-        }
-        boolean isSourceUnknown = ProbeResult.UNKNOWN.equals(probe.source()); // PostgreSQL without a connection
-        Reparent last = cluster.isReparenting() && !masterProbe.isReachable() ? cluster.reparentOrNull() : null;
-        // until a replica is repointed to the new master, the previous master and its replicas have the data
-        boolean isOfPreviousMaster =
-                last != null && (last.from().equals(server) || last.from().equals(probe.source()));
-        boolean hasMonitoredSource = probe.receiving() && probe.source() != null && view.containsKey(probe.source());
-        boolean isInChain = masterProbe.isReachable()
-                ? hasMonitoredSource && isDownstreamOf(server, master, view)
-                : isOrphan(cluster, server, view) || isBelowDonor(cluster, probe, view);
-        if (!master.equals(probe.source())
-                && !isOfPreviousMaster
-                && !isInChain
-                && !(isSourceUnknown && !masterProbe.isReachable())) {
-            return fault(
-                    server,
-                    Kind.WRONG_SOURCE,
-                    "does not replicate from " + master
-                            + (probe.source() == null || isSourceUnknown ? "" : ", but from " + probe.source()),
-                    hasMonitoredSource || (probe.writable() && probe.source() == null)
-                            ? Condition.NONE
-                            : Condition.REPLICATION_STOPPED);
-        }
-        // with a dead master, a stopped replica can still apply its relay log
-        boolean hasStopped = !status.sources().isEmpty() && !status.isReplicating();
-        if ((masterProbe.isReachable() && hasStopped) || (masterProbe.writable() && !probe.receiving())) {
-            return fault(
-                    server,
-                    Kind.REPLICATION_STOPPED,
-                    "does not replicate" + (probe.note().isEmpty() ? ": replication has stopped" : ": " + probe.note()),
-                    Condition.REPLICATION_STOPPED);
-        }
-        if (!status.isPromotable()) {
-            return fault(
-                    server,
-                    Kind.REPLICATION_SETTINGS,
-                    String.join(
-                            "; it ",
-                            status.replicationBlockers().isEmpty()
-                                    ? status.promotionBlockers()
-                                    : status.replicationBlockers()),
-                    Condition.NONE);
-        }
-        if (!probe.errant().isEmpty()) {
-            return fault(
-                    server,
-                    Kind.ERRANT_TRANSACTIONS,
-                    "has errant transactions: " + probe.errant()
-                            + "; if they do not matter, commit empty transactions with these GTIDs on the master",
-                    Condition.ERRANT_TRANSACTIONS);
-        }
-        GtidSet skipped = Replicas.skipped(probe, view);
-        if (!skipped.isEmpty()) {
-            return fault(
-                    server,
-                    Kind.ERRANT_TRANSACTIONS,
-                    "has skipped " + skipped.size() + " of its own transactions, which a crash had removed: " + skipped,
-                    Condition.ERRANT_TRANSACTIONS);
-        }
-        if (masterProbe.writable() && status.lagSeconds() > MAX_LAG_SECONDS) {
-            // an old master that was reattached by hand
-            String cause = status.fencingAcks() > 0
-                    ? "; as a semi-sync master, its applier waits for ACKs (on that server, run set global "
-                            + status.semiSyncVariable(true, "enabled") + " = 0)"
-                    : "";
-            return fault(
-                    server,
-                    Kind.REPLICA_LAGGING,
-                    "is " + status.lagSeconds() + " s behind" + cause,
-                    status.lagSeconds() > LAG_WARNING_SECONDS ? Condition.REPLICA_LAGGING : Condition.NONE);
-        }
-        GtidSet suspected = uniqueTo(status.everOriginated(), server, view);
-        return masterProbe.writable() && !suspected.isEmpty()
-                ? fault(
-                        server,
-                        Kind.SUSPECTED_ERRANT_TRANSACTIONS,
-                        "may have errant transactions, which no other server has: " + suspected
-                                + " (or it was the master before the others were rebuilt)",
-                        Condition.NONE)
-                : new Candidate(server, List.of(), Condition.NONE);
-    }
-
-    /** Whether {@code server} is {@code top}, or replicates from it directly or through intermediate masters. */
-    private static boolean isDownstreamOf(HostPort server, HostPort top, Map<HostPort, ProbeResult> view) {
-        Set<HostPort> path = new HashSet<>();
-        HostPort current = server;
-        while (current != null && !current.equals(top) && path.add(current)) {
-            ProbeResult probe = view.get(current);
-            current = probe == null ? null : probe.source();
-        }
-        return top.equals(current);
-    }
-
-    /** Whether the server's source is an intermediate master that is unreachable, like the master. */
-    private static boolean isOrphan(RegisteredCluster cluster, HostPort server, Map<HostPort, ProbeResult> view) {
-        List<HostPort> eligible = cluster.monitoring().orElseThrow().eligible();
-        HostPort source = Objects.requireNonNull(view.get(server)).source();
-        return source != null
-                && eligible.contains(server)
-                && eligible.contains(source)
-                && !view.getOrDefault(source, NOT_PROBED).isReachable();
-    }
-
-    /** Whether a replica's source is a replica of the master that can pass its transactions on, but must not be promoted. */
-    private static boolean isBelowDonor(
-            RegisteredCluster cluster, ProbeResult replica, Map<HostPort, ProbeResult> view) {
-        HostPort source = replica.source();
-        return source != null
-                && cluster.master()
-                        .address()
-                        .equals(view.getOrDefault(source, NOT_PROBED).source())
-                && (cluster.policy().noPromote().contains(source) || isInOtherDataCentre(cluster, source));
-    }
-
-    private static Candidate fault(HostPort server, Kind kind, String message, Condition condition) {
-        return new Candidate(server, List.of(new Blocker(kind.about(message), message)), condition);
-    }
-
-    /** The subset of {@code originated} that no server has, apart from {@code server} and its downstream replicas. */
-    private static GtidSet uniqueTo(GtidSet originated, HostPort server, Map<HostPort, ProbeResult> view) {
-        GtidSet rest = originated;
-        for (Map.Entry<HostPort, ProbeResult> other : view.entrySet()) {
-            rest = isDownstreamOf(other.getKey(), server, view) || rest.isEmpty()
-                    ? rest
-                    : rest.subtract(other.getValue().server().retrieved());
-        }
-        return rest;
-    }
-
-    /**
-     * Returns a copy of the view with {@link ProbeResult#errant} set for each MySQL or MariaDB replica: the
-     * transactions that originated on it, or on its sources, and that no other server has.
-     */
-    public static Map<HostPort, ProbeResult> withErrantTransactions(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
-        Monitoring monitoring = cluster.monitoring().orElseThrow();
-        Map<HostPort, ProbeResult> direct = new HashMap<>(view);
-        direct.replaceAll((server, probe) -> {
-            if (probe.server().sources().isEmpty() || monitoring.kind() != Monitoring.Kind.MYSQL) {
-                return probe;
-            }
-            GtidSet errant = uniqueTo(probe.server().originated(), server, view);
-            for (KnownServer known : monitoring.known()) {
-                // use the GTID sets in the Raft log too, because a server may be down
-                errant = known.server().equals(server) || errant.isEmpty()
-                        ? errant
-                        : errant.subtract(GtidSet.parse(known.position()));
-            }
-            return probe.with(errant);
-        });
-        Map<HostPort, ProbeResult> inherited = new HashMap<>(direct);
-        inherited.replaceAll((server, probe) -> probe.with(withInheritedErrant(server, probe, direct)));
-        return inherited;
-    }
-
-    /** A replica inherits the errant transactions that it has received from its intermediate masters. */
-    private static GtidSet withInheritedErrant(HostPort server, ProbeResult probe, Map<HostPort, ProbeResult> direct) {
-        GtidSet errant = probe.errant();
-        Set<HostPort> path = new HashSet<>(Set.of(server));
-        HostPort source = probe.source();
-        while (source != null && direct.containsKey(source) && path.add(source)) {
-            ProbeResult upstream = direct.get(source);
-            GtidSet missing = upstream.errant().subtract(probe.server().retrieved());
-            errant = errant.union(upstream.errant().subtract(missing));
-            source = upstream.source();
-        }
-        return errant;
+    private static Stream<HostPort> replicasOf(RegisteredCluster cluster) {
+        return cluster.monitoring().orElseThrow().servers().stream()
+                .filter(server -> !server.equals(cluster.master().address()));
     }
 }

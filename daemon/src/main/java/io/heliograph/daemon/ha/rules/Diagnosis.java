@@ -123,7 +123,7 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
 
     /** What {@code --remove-server} needs in addition, so that it is not refused; empty for nothing. */
     private static String removalOptions(RegisteredCluster cluster, HostPort server, ClusterView view, long millis) {
-        List<Candidate> others = Candidates.of(cluster, view.withAliases(), millis).all().stream()
+        List<Candidate> others = Candidates.forSwitchover(cluster, view, millis).all().stream()
                 .filter(each -> !each.server().equals(server)
                         && !cluster.acks().excluded().contains(each.server()))
                 .toList();
@@ -156,7 +156,7 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                     : Condition.DEAD_MASTER.command(cluster.alias(), server);
             case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
                     ? usual
-                    : Candidates.of(cluster, view.withAliases(), millis).eligible().stream()
+                    : Candidates.forSwitchover(cluster, view, millis).eligible().stream()
                             .findFirst()
                             .map(standby ->
                                     "psql -h " + standby.host() + " -p " + standby.port() + " -c 'select pg_promote()'")

@@ -3,9 +3,9 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
@@ -87,7 +87,7 @@ public final class Evidence {
             return;
         }
         if (!server.equals(master)) {
-            if (state == Outcome.State.UNREACHABLE) {
+            if (probe.value().isDown()) {
                 unreachableSince.putIfAbsent(server, probe.received());
             } else {
                 unreachableSince.remove(server);
@@ -103,7 +103,7 @@ public final class Evidence {
                         probe,
                         status.isReplicating() && cluster.acks().restarting().contains(server));
             }
-        } else if (state == Outcome.State.UNREACHABLE) {
+        } else if (probe.value().isDown()) {
             silent = silent == null ? probe.sent() : silent;
         } else {
             alive = probe.received();
@@ -119,11 +119,10 @@ public final class Evidence {
      *
      * @param view includes that probe
      */
-    public void observeReplica(HostPort server, Map<HostPort, ProbeResult> view, Moment received) {
+    public void observeReplica(HostPort server, ClusterView view, Moment received) {
 
         HostPort top = Replicas.topOf(server, view);
-        if (top.equals(master)
-                || !view.getOrDefault(top, ProbeResult.NOT_PROBED).isReachable()) {
+        if (top.equals(master) || !view.isReachable(top)) {
             detachedSince.remove(server);
         } else {
             detachedSince.putIfAbsent(server, received);

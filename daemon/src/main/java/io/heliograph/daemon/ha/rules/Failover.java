@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -18,9 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,12 +43,14 @@ final class Failover {
     private final Reparent reparent;
     private final HostPort master;
     private final Ranking ranking;
-    /** Servers that this failover does not promote, but that can pass transactions on to its candidate. */
-    private final Set<HostPort> donors;
-    /** The reachable servers that can have transactions of the old master. */
+    private final Candidates replicas;
+    /** The reachable servers that can have transactions of the old master, which may be among them. */
     private final List<HostPort> members;
-    /** The members that may be promoted, if they have enough. */
+    /** The replicas that may be promoted, if they have enough. */
     private final List<HostPort> candidates;
+    /** Replicas that this failover does not promote, but that can pass transactions on to its candidate. */
+    private final List<HostPort> donors;
+
     /** The candidate to promote; null while none has enough. */
     private final @Nullable HostPort chosen;
 
@@ -61,10 +60,15 @@ final class Failover {
         this.reparent = round.reparent();
         this.master = reparent.from();
         this.ranking = new Ranking(cluster, round.view());
-        this.donors = donors();
-        this.members = members();
-        this.candidates = members.stream()
-                .filter(server -> isPromotable(server) && !donors.contains(server))
+        this.replicas = round.candidates();
+        this.members = Stream.concat(
+                        Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
+                        replicas.members().stream())
+                .toList();
+        this.candidates = withoutDrawbacks(replicas.eligible());
+        this.donors = Stream.concat(
+                        replicas.donors().stream(),
+                        replicas.eligible().stream().filter(server -> !candidates.contains(server)))
                 .toList();
         this.chosen = choose().orElse(null);
     }
@@ -169,14 +173,14 @@ final class Failover {
                 && !Replicas.contains(replica, round.at(source))) {
             return await(server, "is receiving the last transactions from " + source);
         }
-        boolean isRelayLogExpendable = !replica.server().isPromotable()
+        boolean isRelayLogExpendable = !replicas.canBeForced(server)
                 && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
         if (Replicas.isApplierRunning(replica) || isRelayLogExpendable) {
             return Round.run(
                     server, new Operation.StopReceiver(reparent.baseline().isAsynchronous()));
         }
         // with both threads stopped, MariaDB would discard the relay log
-        boolean isNeeded = replica.server().isPromotable()
+        boolean isNeeded = replicas.canBeForced(server)
                 && (!mayLoseData() || round.attempt().errorOf(server).isEmpty())
                 && !(mayLoseData() && round.hasTakenLongerThan(RESCUE_TIMEOUT));
         return isNeeded ? Round.run(server, new Operation.StartApplier()) : List.of();
@@ -216,7 +220,7 @@ final class Failover {
                         ? List.of()
                         : reparent.baseline().witnesses();
         for (HostPort server : needed) {
-            if (server.equals(master)) {
+            if (server.equals(master) || (round.view().isAlias(server) && !isAutomatic())) {
                 continue;
             }
             if (!round.isReachable(server)) {
@@ -367,9 +371,8 @@ final class Failover {
     private boolean hasEverything(HostPort server) {
         List<HostPort> semiSyncReplicas = isAutomatic() ? semiSyncReplicas() : List.of();
         return members.stream()
-                .filter(other -> semiSyncReplicas.isEmpty()
-                        || semiSyncReplicas.contains(other)
-                        || round.at(other).server().isPromotable())
+                .filter(other ->
+                        semiSyncReplicas.isEmpty() || semiSyncReplicas.contains(other) || replicas.canBeForced(other))
                 .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
     }
 
@@ -383,47 +386,27 @@ final class Failover {
                 && received.contains(newer.orElse(GtidSet.NONE));
     }
 
-    /** A forced failover accepts the errant transactions of the candidate that the operator names. */
-    private boolean isPromotable(HostPort server) {
-        ProbeResult at = round.at(server);
-        boolean isConsistent =
-                at.errant().isEmpty() && Replicas.skipped(at, round.view()).isEmpty();
-        return at.server().isPromotable() && (isConsistent || (isForced() && server.equals(reparent.to())));
-    }
-
     private Optional<HostPort> donor() {
-        return members.stream()
-                .filter(server -> donors.contains(server)
-                        && isPromotable(server)
-                        && hasEverything(server)
-                        && isWithinLossLimit(server))
+        return donors.stream()
+                .filter(server -> hasEverything(server) && isWithinLossLimit(server))
                 .findFirst();
     }
 
-    private Set<HostPort> donors() {
-        List<HostPort> replicas = round.servers().stream()
-                .filter(server -> !server.equals(master))
-                .toList();
-        if (!reparent.to().equals(master)) {
-            return replicas.stream()
-                    .filter(server -> !server.equals(reparent.to()))
-                    .collect(Collectors.toSet());
+    /** A candidate with a drawback, or a newer version than other servers, is only a donor while a better one can be promoted. */
+    private List<HostPort> withoutDrawbacks(List<HostPort> eligible) {
+        List<HostPort> best = eligible;
+        for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
+            best = passOverIfPossible(best, server -> replicas.has(server, drawback));
         }
-        Set<HostPort> excluded = replicas.stream()
-                .filter(server -> cluster.policy().noPromote().contains(server)
-                        || (isAutomatic()
-                                && (cluster.isInMaintenance(server, round.now().millis())
-                                        || round.attempt()
-                                                .missingPrivileges
-                                                .getOrDefault(server, MissingPrivileges.NONE)
-                                                .preventsPromotion()
-                                        || Candidates.isInOtherDataCentre(cluster, server))))
-                .collect(Collectors.toSet());
-        // these are promoted only if no other server can be
-        excludeIfPossible(
-                excluded, server -> cluster.isInMaintenance(server, round.now().millis()));
-        excludeIfPossible(excluded, ranking::isTooNew);
-        return excluded;
+        return passOverIfPossible(best, ranking::isTooNew);
+    }
+
+    private List<HostPort> passOverIfPossible(List<HostPort> servers, Predicate<HostPort> isUndesirable) {
+        List<HostPort> better = servers.stream().filter(isUndesirable.negate()).toList();
+        boolean isPossible = better.stream()
+                .anyMatch(server -> round.at(server).source() != null
+                        && (canBePromotedSoon(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)));
+        return isPossible ? better : servers;
     }
 
     /** Whether a server has received enough, and is not kept from applying it. */
@@ -439,50 +422,6 @@ final class Failover {
         return isDrainedOrProgressing && isReceived;
     }
 
-    private void excludeIfPossible(Set<HostPort> excluded, Predicate<HostPort> isUndesirable) {
-        if (reachableReplicas()
-                .anyMatch(server -> !excluded.contains(server)
-                        && isPromotable(server)
-                        && round.at(server).source() != null
-                        && !isUndesirable.test(server)
-                        && (canBePromotedSoon(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)))) {
-            reachableReplicas().filter(isUndesirable).forEach(excluded::add);
-        }
-    }
-
-    /**
-     * The old master and its replicas. If the previous reparent had not repointed any replica yet, the master before it and its replicas
-     * hold the acknowledged transactions instead.
-     */
-    private List<HostPort> members() {
-        List<HostPort> earlier = reparent.earlierMasters();
-        boolean hasReplicas = round.isReachable(master)
-                || round.view().values().stream().anyMatch(each -> master.equals(each.source()));
-        HostPort top = hasReplicas || earlier.isEmpty() ? master : earlier.get(0);
-        return round.servers().stream()
-                .filter(server -> round.isReachable(server) && round.at(server).isReachable())
-                .filter(server -> {
-                    HostPort source = round.at(server).source();
-                    if (server.equals(master)) {
-                        return !isMasterAbandoned();
-                    }
-                    return isForced()
-                            || server.equals(top)
-                            || top.equals(source)
-                            || (source != null && (donors.contains(source) || isOrphan(server, source)));
-                })
-                .toList();
-    }
-
-    /** Whether a server replicated from an intermediate master that is unreachable, too. */
-    private boolean isOrphan(HostPort server, HostPort source) {
-        List<HostPort> eligible = cluster.monitoring().orElseThrow().eligible();
-        return reparent.earlierMasters().isEmpty()
-                && eligible.contains(server)
-                && eligible.contains(source)
-                && !round.isReachable(source);
-    }
-
     // ---- helpers
 
     private List<Action> drain(HostPort server) {
@@ -493,7 +432,7 @@ final class Failover {
             return Round.run(server, new Operation.StartApplier());
         }
         List<HostPort> idle = reachableReplicas()
-                .filter(other -> isPromotable(other) && Replicas.isDrained(round.at(other)))
+                .filter(other -> replicas.canPassOn(other) && Replicas.isDrained(round.at(other)))
                 .toList();
         return Round.await(
                 server,
@@ -518,7 +457,7 @@ final class Failover {
         ServerStatus promoted = round.at(candidate).server();
         List<String> parts = new ArrayList<>();
         GtidSet lost = round.loss().transactions(promoted);
-        for (HostPort server : round.view().keySet()) {
+        for (HostPort server : round.view().reachable()) {
             lost = lost.union(round.at(server)
                     .server()
                     .retrieved()
@@ -557,10 +496,7 @@ final class Failover {
     }
 
     private Stream<HostPort> reachableReplicas() {
-        return round.servers().stream()
-                .filter(server -> !server.equals(master)
-                        && round.isReachable(server)
-                        && round.at(server).isReachable());
+        return round.view().reachable().stream().filter(server -> !server.equals(master));
     }
 
     private List<HostPort> semiSyncReplicas() {
@@ -595,9 +531,7 @@ final class Failover {
     }
 
     private String forceAnyReplica() {
-        return ranking.best(reachableReplicas()
-                        .filter(server -> round.at(server).server().isPromotable())
-                        .toList())
+        return ranking.best(reachableReplicas().filter(replicas::canBeForced).toList())
                 .map(this::force)
                 .orElse(abortIfMasterIsBack());
     }

@@ -11,7 +11,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.fsm.RegisteredCluster;
@@ -24,7 +24,6 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,7 +46,7 @@ public final class FailoverSetup {
 
     private final RegisteredCluster cluster;
     private final FailoverPolicy wanted;
-    private final Map<HostPort, ProbeResult> view;
+    private final ClusterView view;
     private final HostPort master;
     private final ServerStatus source;
     /** The replicas whose ACKs are off for their maintenance, and that may be stopped. */
@@ -74,7 +73,7 @@ public final class FailoverSetup {
     public FailoverSetup(
             RegisteredCluster cluster,
             ClusterSettings next,
-            Map<HostPort, ProbeResult> view,
+            ClusterView view,
             int clients,
             ReplicatedState state,
             long millis) {
@@ -86,7 +85,7 @@ public final class FailoverSetup {
         this.view = view;
         this.master = cluster.master().address();
         this.source = status(master);
-        List<HostPort> replicas = view.keySet().stream()
+        List<HostPort> replicas = view.reachable().stream()
                 .filter(server -> !server.equals(master) && !excluded.contains(server))
                 // those that add an ACK come before those whose restart takes one away
                 .sorted(Comparator.comparing(server -> status(server).isSemiSyncReplica()))
@@ -123,7 +122,7 @@ public final class FailoverSetup {
      */
     private boolean chooseAckReplicas(List<HostPort> servers, List<HostPort> replicas, int clients) {
         replicas.stream().filter(server -> status(server).isSemiSyncReplica()).forEach(ackReplicas::add);
-        long known = view.keySet().stream()
+        long known = view.reachable().stream()
                 .filter(server -> !server.equals(master) && status(server).isSemiSyncReplica())
                 .count();
         boolean isStale =
@@ -152,8 +151,7 @@ public final class FailoverSetup {
             String advice = servers.stream()
                     .filter(server ->
                             !server.equals(master) && !excluded.contains(server) && !ackReplicas.contains(server))
-                    .filter(server ->
-                            !view.getOrDefault(server, ProbeResult.NOT_PROBED).receiving())
+                    .filter(server -> !view.get(server).receiving())
                     .findFirst()
                     .map(server -> "first start or repair " + server)
                     .orElse("to accept data loss with asynchronous replication, add --max-data-loss 5s");
@@ -437,10 +435,10 @@ public final class FailoverSetup {
     }
 
     private boolean isDirect(HostPort server) {
-        return master.equals(view.getOrDefault(server, ProbeResult.NOT_PROBED).source());
+        return master.equals(view.get(server).source());
     }
 
     private ServerStatus status(HostPort server) {
-        return Objects.requireNonNull(view.get(server)).server();
+        return view.get(server).server();
     }
 }

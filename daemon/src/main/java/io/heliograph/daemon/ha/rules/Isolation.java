@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -51,8 +50,8 @@ public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVan
     private static boolean isRefusing(RegisteredCluster cluster, Report report) {
         Map<HostPort, ProbeResult> results = report.clusters().getOrDefault(cluster.alias(), Map.of());
         return results.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)
-                .note()
-                .equals(Outcome.CONNECTION_REFUSED);
+                        .state()
+                == ProbeResult.State.REFUSING;
     }
 
     /** Null if it is not declared. */

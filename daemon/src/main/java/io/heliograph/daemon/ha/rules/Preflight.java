@@ -7,75 +7,31 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides, from the status of the servers, whether a switchover or manual failover may begin, and with which candidate. */
 public final class Preflight {
 
-    /**
-     * The operator's request.
-     *
-     * @param candidate the replica to promote; null selects the best one
-     * @param kind any but {@link Reparent.Kind#AUTOMATIC_FAILOVER}
-     * @param ignored blockers that a switchover overrides; a kind that is not ignorable has no effect
-     * @param reason recorded in the history
-     */
-    public record Request(@Nullable HostPort candidate, Reparent.Kind kind, Set<Kind> ignored, String reason) {
-
-        public static Request switchover(@Nullable HostPort candidate, Set<Kind> ignored, String reason) {
-            return new Request(
-                    candidate,
-                    ignored.contains(Kind.HOOK_VETO) ? Reparent.Kind.FORCED_SWITCHOVER : Reparent.Kind.SWITCHOVER,
-                    ignored,
-                    reason);
-        }
-
-        /** The operator declares the master dead. A forced failover has only the blockers that make it impossible. */
-        public static Request failover(@Nullable HostPort candidate, boolean isForced, String reason) {
-            return new Request(
-                    candidate,
-                    isForced ? Reparent.Kind.FORCED_FAILOVER : Reparent.Kind.MANUAL_FAILOVER,
-                    Set.of(),
-                    reason);
-        }
-
-        public boolean isFailover() {
-            return kind.isFailover();
-        }
-
-        public boolean isForced() {
-            return kind == Reparent.Kind.FORCED_FAILOVER;
-        }
-
-        boolean ignores(Kind blocker) {
-            return blocker.isIgnorable() && (isForced() || ignored.contains(blocker));
-        }
-    }
-
     private final RegisteredCluster cluster;
     private final Request request;
     private final List<HostPort> monitored;
-    private final Function<HostPort, Outcome<ServerStatus>> outcomes;
-    private final Map<HostPort, ServerStatus> statuses = new LinkedHashMap<>();
+    private final Map<HostPort, Outcome<ServerStatus>> outcomes;
+    private final Map<HostPort, ServerStatus> statuses;
 
-    /** The servers that responded, unless their identity has changed. */
-    private final Map<HostPort, ProbeResult> view;
+    private final ClusterView view;
 
     private final @Nullable ProbeResult probedMaster;
+    /** As if the request named no candidate. */
     private final Candidates candidates;
     /** The published master. */
     private final HostPort from;
@@ -86,14 +42,14 @@ public final class Preflight {
 
     /**
      * @param request its candidate must have the name that the cluster uses
-     * @param outcomes the status that each server has just reported
+     * @param outcomes the status that each server has just reported, in the cluster's order
      * @param probedMaster the last periodic probe of the master; null if there is none
      * @param millis the wall clock, for maintenance
      */
     public Preflight(
             RegisteredCluster cluster,
             Request request,
-            Function<HostPort, Outcome<ServerStatus>> outcomes,
+            Map<HostPort, Outcome<ServerStatus>> outcomes,
             Function<Map<HostPort, ServerStatus>, ServerNames> names,
             @Nullable ProbeResult probedMaster,
             long millis) {
@@ -104,15 +60,9 @@ public final class Preflight {
         this.millis = millis;
         this.monitored = cluster.monitoring().orElseThrow().servers();
         this.from = cluster.master().address();
-        for (HostPort server : monitored) {
-            outcome(server).result().ifPresent(status -> statuses.put(server, status));
-        }
-        this.view = Replicas.view(cluster, names.apply(statuses), statuses);
-        Map<HostPort, ProbeResult> judged = new HashMap<>(view);
-        if (request.isFailover()) {
-            judged.remove(from); // a candidate need not be connected to a master that is being replaced
-        }
-        this.candidates = Candidates.of(cluster, judged, millis);
+        this.statuses = Outcome.successes(outcomes);
+        this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes);
+        this.candidates = candidatesFor(request.withCandidate(null));
         this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
         check(candidate);
     }
@@ -140,12 +90,9 @@ public final class Preflight {
             checkMasterForSwitchover();
         }
         if (to == null) {
-            boolean canForce = request.isFailover() && monitored.stream().anyMatch(this::canBeForced);
+
             blockers.add(new Blocker(
-                    Kind.NO_CANDIDATE,
-                    null,
-                    "no replica can be promoted",
-                    canForce ? Replicas.force(cluster) : forceErrantReplica()));
+                    Kind.NO_CANDIDATE, null, "no replica can be promoted", request.isFailover() ? forceCommand() : ""));
             candidates.all().forEach(this::checkReplica);
         } else {
             checkCandidate(to);
@@ -161,35 +108,26 @@ public final class Preflight {
         }
     }
 
-    /** A replica in maintenance comes last, even if the operator ignores that blocker. */
+    private Candidates candidatesFor(Request asked) {
+        return Candidates.forRequest(cluster, view, asked, Candidates.Observations.NONE, millis);
+    }
+
     private @Nullable HostPort bestCandidate() {
-        Ranking ranking = new Ranking(cluster, view);
-        return candidates.all().stream()
-                .filter(each -> request.isForced()
-                        ? canBeForced(each.server())
-                        : each.blockers().stream().map(Blocker::kind).allMatch(request::ignores))
-                .map(Candidate::server)
-                .filter(view::containsKey)
-                .min(Comparator.comparing((HostPort server) -> cluster.isInMaintenance(server, millis))
-                        .thenComparing(ranking.mostCompleteFirst()))
+        return candidates.withFewestDrawbacks(candidates.eligible()).stream()
+                .min(new Ranking(cluster, view).mostCompleteFirst())
                 .orElse(null);
     }
 
-    /** A forced failover accepts errant transactions only on a candidate that the operator names. */
-    private String forceErrantReplica() {
-        return view.keySet().stream()
-                .filter(server -> request.isFailover()
-                        && !server.equals(from)
-                        && status(server).isPromotable()
-                        && !cluster.policy().noPromote().contains(server))
+    /** The forced failover that would have a candidate; empty if there is none. It overrides more for a server that it names. */
+    private String forceCommand() {
+        if (!candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()) {
+            return Replicas.force(cluster);
+        }
+        return candidates.all().stream()
+                .filter(each -> candidates.canBeForced(each.server()) && !each.has(Kind.NO_PROMOTE))
                 .findFirst()
-                .map(server -> "heliograph failover " + cluster.alias() + " --candidate " + server + " --force")
+                .map(each -> "heliograph failover " + cluster.alias() + " --candidate " + each.server() + " --force")
                 .orElse("");
-    }
-
-    /** Whether a forced failover may choose this server by itself. */
-    private boolean canBeForced(HostPort server) {
-        return canPassOn(server) && !cluster.policy().noPromote().contains(server);
     }
 
     /** Records a blocker, unless the request ignores it. */
@@ -221,7 +159,7 @@ public final class Preflight {
             block(
                     Kind.WRITES_BLOCKED,
                     master + " is reachable, but " + blockedWrites() + "; to promote a replica anyway, " + failover);
-        } else if (!isMasterWritable() && view.containsKey(from)) {
+        } else if (!isMasterWritable() && view.isReachable(from)) {
             block(Kind.MASTER_READ_ONLY, master + " is read-only; to promote a replica, " + failover);
         }
     }
@@ -243,7 +181,7 @@ public final class Preflight {
     }
 
     private boolean isMasterWritable() {
-        return view.containsKey(from) && at(from).writable();
+        return at(from).writable();
     }
 
     // ---- the replicas
@@ -255,12 +193,8 @@ public final class Preflight {
             block(Kind.INVALID_CANDIDATE, to + " is not one of the monitored servers");
         } else if (!statuses.containsKey(to)) {
             blockProbeFailed(to);
-        } else if (request.isForced()) {
-            ServerStatus status = status(to);
-            Stream.concat(status.replicationBlockers().stream(), status.promotionBlockers().stream())
-                    .forEach(reason -> block(Kind.REPLICATION_SETTINGS, to + " " + reason));
         } else {
-            candidates.get(to).ifPresent(this::checkReplica);
+            candidatesFor(request.withCandidate(to)).get(to).ifPresent(this::checkReplica);
             statuses.forEach((other, its) -> {
                 if (ServerStatus.isOlder(its.version(), status(to).version())) {
                     block(
@@ -275,7 +209,7 @@ public final class Preflight {
         HostPort server = replica.server();
         if (!statuses.containsKey(server)) {
             blockProbeFailed(server);
-        } else if (view.containsKey(server)) {
+        } else if (view.isReachable(server)) {
             replica.blockers().forEach(each -> block(each.kind(), server + " " + each.message()));
         }
     }
@@ -283,7 +217,7 @@ public final class Preflight {
     /** Checks what every server that responds needs, whatever its role. */
     private void checkServer(HostPort server, @Nullable HostPort to) {
         ServerStatus status = status(server);
-        if (!view.containsKey(server) && !(request.isFailover() && server.equals(from))) {
+        if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
             block(
                     Kind.IDENTITY_CHANGED,
                     server + " has other data than before: to accept it, run heliograph acknowledge " + cluster.alias()
@@ -318,10 +252,12 @@ public final class Preflight {
                         Kind.POSSIBLE_DATA_LOSS,
                         server + " is unreachable, and may have transactions that the other replicas lack");
             }
-            if (to == null || !view.containsKey(to) || !view.containsKey(server) || willHave(to, server)) {
+            if (to == null || !view.isReachable(to) || !view.isReachable(server) || willHave(to, server)) {
                 continue;
             }
-            if (!isBest || view.keySet().stream().noneMatch(donor -> canPassOn(donor) && willHave(donor, server))) {
+            if (!isBest
+                    || view.reachable().stream()
+                            .noneMatch(donor -> candidates.canPassOn(donor) && willHave(donor, server))) {
                 blockers.add(new Blocker(
                         Kind.POSSIBLE_DATA_LOSS,
                         server,
@@ -335,36 +271,28 @@ public final class Preflight {
     /** Whether a replica has the transactions of the other server, or is still receiving them from the master. */
     private boolean willHave(HostPort replica, HostPort other) {
         return Replicas.contains(at(replica), at(other))
-                || (view.containsKey(from)
+                || (view.isReachable(from)
                         && at(replica).receiving()
                         && from.equals(at(replica).source()));
-    }
-
-    /** Whether a failover can let its candidate replicate from this server. */
-    private boolean canPassOn(HostPort server) {
-        return !server.equals(from)
-                && view.containsKey(server)
-                && at(server).server().isPromotable()
-                && at(server).errant().isEmpty();
     }
 
     /** For a failover, how many transactions were seen on the master or a replica that the candidate has not received. */
     public long lostTransactions() {
         HostPort to = candidate;
-        if (to == null || !request.isFailover() || !view.containsKey(to)) {
+        if (to == null || !request.isFailover() || !view.isReachable(to)) {
             return 0;
         }
         GtidSet seen = probedMaster == null
                 ? GtidSet.NONE
                 : probedMaster.history().written().executed();
-        for (ProbeResult other : view.values()) {
+        for (ProbeResult other : view.servers().values()) {
             seen = seen.union(other.server().retrieved().subtract(other.errant()));
         }
         return seen.subtract(at(to).server().retrieved()).size();
     }
 
     private ProbeResult at(HostPort server) {
-        return Objects.requireNonNull(view.get(server));
+        return view.get(server);
     }
 
     // ---- the reparent
@@ -389,7 +317,7 @@ public final class Preflight {
                 new Reparent.Baseline(
                         semiSync,
                         cluster.policy().maxDataLossMillis() > 0 || semiSync.timeoutMillis() < ServerStatus.DAY_MILLIS,
-                        request.isFailover() ? List.copyOf(view.keySet()) : List.of(),
+                        request.isFailover() ? view.reachable() : List.of(),
                         Replicas.stopped(cluster, view),
                         ""),
                 request.reason());
@@ -409,7 +337,7 @@ public final class Preflight {
     }
 
     private Outcome<ServerStatus> outcome(HostPort server) {
-        return outcomes.apply(server);
+        return Objects.requireNonNull(outcomes.get(server));
     }
 
     private ServerStatus status(HostPort server) {

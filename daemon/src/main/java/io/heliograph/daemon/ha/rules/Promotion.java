@@ -4,6 +4,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -139,7 +140,8 @@ final class Promotion {
         GtidSet promoted = Objects.requireNonNullElse(
                 attempt.promotedGtids, round.at(master).server().executed());
         attempt.promotedGtids = promoted;
-        long acks = round.view().values().stream()
+        long acks = round.view()
+                .results()
                 .filter(at -> master.equals(at.source())
                         && at.receiving()
                         && at.server().isSemiSyncReplica()
@@ -186,9 +188,14 @@ final class Promotion {
 
     private List<Action> repointServers() {
         return round.servers().stream()
-                .filter(server -> !server.equals(master))
+                .filter(server -> !server.equals(master) && !round.view().isAlias(server))
                 .flatMap(server -> repoint(server).stream())
                 .toList();
+    }
+
+    private boolean isNoPromote(HostPort server) {
+        return Candidates.forSwitchover(cluster, round.view(), round.now().millis())
+                .has(server, Blocker.Kind.NO_PROMOTE);
     }
 
     private List<Action> repoint(HostPort server) {
@@ -196,16 +203,13 @@ final class Promotion {
             return Round.await(server, "is unreachable, and is repointed when it returns", "");
         }
         ProbeResult at = round.at(server);
-        if (!at.isReachable()) {
-            return List.of(); // another name of the same server
-        }
+
         if (at.writable() && !master.equals(at.source())) {
             return !Replicas.isPromoted(at) || mayFence(server)
                     ? Round.run(server, new Operation.Fence())
                     : Round.await(server, "is writable, and may have been promoted by hand", "");
         }
-        boolean isRepointed = master.equals(at.source())
-                || round.mayStayBelow(server, cluster.policy().noPromote()::contains);
+        boolean isRepointed = master.equals(at.source()) || round.mayStayBelow(server, this::isNoPromote);
         // a privileged client can have written to the old master after its demotion
         GtidSet needed = !isRepointed
                 ? at.server().retrieved().subtract(at.errant())

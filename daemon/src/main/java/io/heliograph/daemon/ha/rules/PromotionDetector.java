@@ -115,7 +115,7 @@ public final class PromotionDetector {
         this.isSameServer = !master.isReachable() || isVirtual || hasKeptTransactions(published);
         this.isWritable = master.writable() && isSameServer;
         this.isDead = !isSameServer
-                || (master.state() == State.UNREACHABLE
+                || (master.isDown()
                         && !view.hasConnectedReplica(published)
                         && !view.aliases().containsValue(published)
                         && master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS);
@@ -540,7 +540,7 @@ public final class PromotionDetector {
         if (!isDead && !master.isReachable()) {
             return new Verdict(
                     null,
-                    master.state() == State.UNREACHABLE ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
+                    master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
                     master.note().isEmpty() ? "" : published + ": " + master.note());
         }
         if (!rivals.isEmpty()) {

@@ -2,14 +2,13 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -18,7 +17,7 @@ import java.util.Optional;
  *
  * @param view probe results of the cluster's servers
  */
-public record Ranking(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) implements Comparator<HostPort> {
+public record Ranking(RegisteredCluster cluster, ClusterView view) implements Comparator<HostPort> {
 
     /** Up to this replication lag, the operator's preference decides. */
     private static final int NEGLIGIBLE_LAG_SECONDS = 1;
@@ -29,9 +28,8 @@ public record Ranking(RegisteredCluster cluster, Map<HostPort, ProbeResult> view
                 .thenComparing(server -> status(server).lagSeconds() > NEGLIGIBLE_LAG_SECONDS)
                 .thenComparing(this::preference)
                 .thenComparing(this::missingTransactions)
-                .thenComparing(server -> !cluster.master()
-                        .address()
-                        .equals(Objects.requireNonNull(view.get(server)).source()))
+                .thenComparing(server ->
+                        !cluster.master().address().equals(view.get(server).source()))
                 .thenComparing(HostPort::toString)
                 .compare(one, other);
     }
@@ -72,7 +70,7 @@ public record Ranking(RegisteredCluster cluster, Map<HostPort, ProbeResult> view
      * "Replication Compatibility Between MySQL Versions").
      */
     boolean isTooNew(HostPort server) {
-        return view.values().stream()
+        return view.results()
                 .anyMatch(other -> other.isReachable()
                         && ServerStatus.isOlder(
                                 other.server().version(), status(server).version()));
@@ -88,9 +86,9 @@ public record Ranking(RegisteredCluster cluster, Map<HostPort, ProbeResult> view
     /** Counts only while the master is not writable: otherwise the differences stem from the times of the probes. */
     long missingTransactions(HostPort server) {
         ProbeResult master = view.get(cluster.master().address());
-        return master != null && master.writable()
+        return master.writable()
                 ? 0
-                : view.values().stream()
+                : view.results()
                         .mapToLong(other -> other.server()
                                 .retrieved()
                                 .subtract(status(server).retrieved())
@@ -103,6 +101,6 @@ public record Ranking(RegisteredCluster cluster, Map<HostPort, ProbeResult> view
     }
 
     private ServerStatus status(HostPort server) {
-        return Objects.requireNonNull(view.get(server)).server();
+        return view.get(server).server();
     }
 }

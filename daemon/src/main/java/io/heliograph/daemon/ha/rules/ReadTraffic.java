@@ -6,7 +6,6 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
@@ -19,15 +18,11 @@ public final class ReadTraffic {
      * Returns why a server must not get reads; empty if it may. Its intermediate masters must replicate within the limit, too, because it
      * reports no lag for the transactions that they have not applied.
      *
-     * @param probes the last probe of each server by one node
+     * @param probes this node's view, without errant transactions
      * @param millis the wall clock, for maintenance
      */
     public static String problem(
-            RegisteredCluster cluster,
-            HostPort server,
-            Map<HostPort, ProbeResult> probes,
-            long maxLagMillis,
-            long millis) {
+            RegisteredCluster cluster, HostPort server, ClusterView probes, long maxLagMillis, long millis) {
         HostPort master = cluster.master().address();
         if (server.equals(master)) {
             return server + " is the master";
@@ -36,11 +31,11 @@ public final class ReadTraffic {
             return server + " is in maintenance "
                     + Blocker.until(cluster.restrictions().pausedUntil(server));
         }
-        Map<HostPort, ProbeResult> view = Candidates.withErrantTransactions(cluster, probes);
+        ClusterView view = ErrantTransactions.mark(cluster, probes);
         Set<HostPort> path = new HashSet<>();
         HostPort current = server;
         while (path.add(current)) {
-            ProbeResult probe = view.getOrDefault(current, ProbeResult.NOT_PROBED);
+            ProbeResult probe = view.get(current);
             String problem = problem(probe, view, maxLagMillis);
             if (!problem.isEmpty()) {
                 return (current.equals(server) ? "" : "its source ") + current + " " + problem;
@@ -53,7 +48,7 @@ public final class ReadTraffic {
         return server + " does not replicate from the master, " + master;
     }
 
-    private static String problem(ProbeResult probe, Map<HostPort, ProbeResult> view, long maxLagMillis) {
+    private static String problem(ProbeResult probe, ClusterView view, long maxLagMillis) {
         if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
             return "has not been probed recently";
         }
@@ -63,7 +58,8 @@ public final class ReadTraffic {
         if (probe.source() == null || !probe.receiving() || !probe.server().isReplicating()) {
             return "does not replicate";
         }
-        if (!probe.errant().isEmpty() || !Replicas.skipped(probe, view).isEmpty()) {
+        if (!probe.errant().isEmpty()
+                || !ErrantTransactions.skipped(probe, view).isEmpty()) {
             return "has errant or skipped transactions";
         }
         int lag = probe.server().lagSeconds();

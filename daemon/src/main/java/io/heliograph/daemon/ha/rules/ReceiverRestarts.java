@@ -2,9 +2,9 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
-import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.fsm.RegisteredCluster;
@@ -57,14 +57,13 @@ public final class ReceiverRestarts {
     }
 
     /** Returns the restarts that are due. The caller must not run them during a pause. */
-    public List<Action.Run> due(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Now now) {
+    public List<Action.Run> due(RegisteredCluster cluster, ClusterView view, Now now) {
         HostPort master = cluster.master().address();
-        if (cluster.isReparenting()
-                || !view.getOrDefault(master, ProbeResult.NOT_PROBED).writable()) {
+        if (cluster.isReparenting() || !view.get(master).writable()) {
             return List.of();
         }
         List<Action.Run> runs = new ArrayList<>();
-        view.forEach((server, at) -> {
+        view.servers().forEach((server, at) -> {
             if (at.source() == null || cluster.isInMaintenance(server, now.millis())) {
                 return;
             }

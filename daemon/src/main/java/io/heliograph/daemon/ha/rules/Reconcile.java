@@ -4,6 +4,7 @@ import io.heliograph.command.AckState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -36,13 +37,13 @@ public final class Reconcile {
      * @param millis the wall clock, for maintenance
      */
     public static List<Action.Run> repairs(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Predicate<HostPort> isDead, long millis) {
+            RegisteredCluster cluster, ClusterView view, Predicate<HostPort> isDead, long millis) {
         HostPort master = cluster.master().address();
-        boolean isHealthy = view.containsKey(master) && view.get(master).writable();
+        boolean isHealthy = view.get(master).writable();
         List<Action.Run> repairs = new ArrayList<>();
         for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
             ProbeResult at = view.get(server);
-            if (at == null || !at.isReachable() || at.source() == null || server.equals(master) || !isHealthy) {
+            if (at.source() == null || server.equals(master) || !isHealthy) {
                 continue;
             }
             boolean isSemiSync = cluster.semiSync().servers().contains(server);
@@ -72,8 +73,7 @@ public final class Reconcile {
     }
 
     /** Returns what the log should say about the semi-sync replicas of a cluster, and about restarted receivers. */
-    public static AckState ackState(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Evidence evidence, long millis) {
+    public static AckState ackState(RegisteredCluster cluster, ClusterView view, Evidence evidence, long millis) {
         Map<HostPort, String> verified = new HashMap<>(cluster.acks().verifiedRuns());
         Set<HostPort> excluded = new HashSet<>(cluster.acks().excluded());
         Set<HostPort> restarting = new HashSet<>(cluster.acks().restarting());
@@ -85,7 +85,7 @@ public final class Reconcile {
                 .forEach(restarting::remove);
         for (HostPort server : servers) {
             ProbeResult at = view.get(server);
-            if (at == null || !at.isReachable()) {
+            if (!at.isReachable()) {
                 continue;
             }
             ServerStatus status = at.server();
@@ -129,14 +129,12 @@ public final class Reconcile {
      *
      * @param millis the wall clock, in milliseconds since 1970
      */
-    public static RegisteredCluster afterExclusions(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, long millis) {
+    public static RegisteredCluster afterExclusions(RegisteredCluster cluster, ClusterView view, long millis) {
         AckState acks = cluster.acks();
         List<HostPort> excluded = cluster.policy().semiSync().servers().stream()
-                .filter(server ->
-                        view.getOrDefault(server, ProbeResult.NOT_PROBED).isReachable()
-                                ? isLeaving(cluster, view, server, millis)
-                                : acks.excluded().contains(server))
+                .filter(server -> view.isReachable(server)
+                        ? isLeaving(cluster, view, server, millis)
+                        : acks.excluded().contains(server))
                 .toList();
         return cluster.withMonitoring(cluster.monitoring()
                 .orElseThrow()
@@ -151,14 +149,14 @@ public final class Reconcile {
     }
 
     /** Whether a semi-sync replica is in maintenance, and the master can commit without it. */
-    static boolean isLeaving(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+    static boolean isLeaving(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
         return cluster.policy().isAutomatic()
                 && !server.equals(cluster.master().address())
                 && cluster.isInMaintenance(server, millis)
                 && canSpare(cluster, view, server, millis);
     }
 
-    static boolean canSpare(RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+    static boolean canSpare(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
         return remaining(cluster, view, server, millis).count()
                 >= Math.max(1, cluster.semiSync().requiredAcks());
     }
@@ -166,11 +164,11 @@ public final class Reconcile {
     /** The other replicas that send ACKs. One in maintenance counts only for a server that has left the set before it. A lost connection does
      * not matter: the master may be dead. */
     private static Stream<ProbeResult> remaining(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, HostPort server, long millis) {
+            RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
         boolean hasLeft = cluster.acks().excluded().contains(server);
         return cluster.semiSync().servers().stream()
                 .filter(other -> !other.equals(server) && (hasLeft || !cluster.isInMaintenance(other, millis)))
-                .flatMap(other -> Stream.ofNullable(view.get(other)))
+                .map(view::get)
                 .filter(at -> cluster.master().address().equals(at.source())
                         && Replicas.isReceiverStarted(at)
                         && at.server().isSemiSyncReplica());

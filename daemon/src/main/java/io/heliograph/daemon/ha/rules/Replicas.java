@@ -4,16 +4,20 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,20 +30,41 @@ public final class Replicas {
     private Replicas() {}
 
     /**
-     * Converts the statuses of one round to the view that the rules use, in the order of the cluster's servers and with errant transactions.
-     * Omits servers whose identity has changed, so that no statement runs on them.
+     * Converts direct reads to a view, with errant transactions.
+     *
+     * @param outcomes by server; one that has none has not responded in time
      */
-    public static Map<HostPort, ProbeResult> view(
-            RegisteredCluster cluster, ServerNames names, Map<HostPort, ServerStatus> statuses) {
-        Map<HostPort, ProbeResult> view = new LinkedHashMap<>();
-        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
-            ServerStatus status = statuses.get(server);
-            if (status != null && !hasChangedIdentity(cluster, server, statuses)) {
-                view.put(server, names.observe(server, status));
+    public static ClusterView view(
+            RegisteredCluster cluster,
+            ClusterView.Basis basis,
+            ServerNames names,
+            Map<HostPort, Outcome<ServerStatus>> outcomes) {
+        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
+        Map<HostPort, ServerStatus> statuses = Outcome.successes(outcomes);
+        Map<HostPort, ProbeResult> results = new HashMap<>();
+        for (HostPort server : servers) {
+            Outcome<ServerStatus> outcome =
+                    outcomes.getOrDefault(server, Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"));
+            ServerStatus status = outcome.value();
+            if (status == null) {
+                results.put(server, ProbeResult.failed(outcome));
+            } else if (hasChangedIdentity(cluster, server, statuses)) {
+                results.put(server, ProbeResult.without(ProbeResult.State.OTHER_IDENTITY, ""));
+            } else {
+                results.put(server, names.observe(server, status));
             }
         }
-        view.putAll(Candidates.withErrantTransactions(cluster, view));
-        return view;
+        return ErrantTransactions.mark(cluster, ClusterView.of(basis, servers, results));
+    }
+
+    /**
+     * Converts this node's periodic probes to a view, without errant transactions.
+     *
+     * @param probes the last result of each server that has one
+     */
+    public static ClusterView view(RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
+        return ClusterView.of(
+                ClusterView.Basis.OWN_PROBES, cluster.monitoring().orElseThrow().servers(), probes);
     }
 
     /**
@@ -75,16 +100,16 @@ public final class Replicas {
     }
 
     /** Replicas that the operator has stopped, for {@link Reparent.Baseline}. Excludes those that an unfinished reparent has stopped. */
-    public static List<HostPort> stopped(RegisteredCluster cluster, Map<HostPort, ProbeResult> view) {
+    public static List<HostPort> stopped(RegisteredCluster cluster, ClusterView view) {
         Reparent last = cluster.isReparenting() ? cluster.reparentOrNull() : null;
         Predicate<HostPort> isStopped = server -> {
             ProbeResult at = view.get(server);
-            return at != null && !at.server().sources().isEmpty() && !isReceiverStarted(at) && !isApplierRunning(at);
+            return !at.server().sources().isEmpty() && !isReceiverStarted(at) && !isApplierRunning(at);
         };
         return last == null
-                ? view.keySet().stream().filter(isStopped).toList()
+                ? view.reachable().stream().filter(isStopped).toList()
                 : last.baseline().stoppedReplicas().stream()
-                        .filter(server -> cluster.isDemoting() || !view.containsKey(server) || isStopped.test(server))
+                        .filter(server -> cluster.isDemoting() || !view.isReachable(server) || isStopped.test(server))
                         .toList();
     }
 
@@ -93,8 +118,7 @@ public final class Replicas {
      *
      * @param source has the timeout and the ACK count; null if the master did not wait for ACKs
      */
-    public static SemiSync semiSync(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, @Nullable ServerStatus source) {
+    public static SemiSync semiSync(RegisteredCluster cluster, ClusterView view, @Nullable ServerStatus source) {
         // a running reparent has turned semi-sync off on the servers that it has not repointed yet
         Reparent.Baseline running = cluster.isReparenting()
                 ? Objects.requireNonNull(cluster.reparentOrNull()).baseline()
@@ -106,8 +130,7 @@ public final class Replicas {
                 cluster.monitoring().orElseThrow().servers().stream()
                         .filter(server -> server.equals(cluster.master().address())
                                 || running.semiSync().servers().contains(server)
-                                || (view.containsKey(server)
-                                        && view.get(server).server().isSemiSyncReplica()))
+                                || view.get(server).server().isSemiSyncReplica())
                         .toList(),
                 source.requiredAcks(),
                 source.semiSyncTimeoutMillis());
@@ -121,12 +144,22 @@ public final class Replicas {
         return replica.server().sources().stream().anyMatch(ServerStatus.Source::isApplying);
     }
 
+    /** Whether {@code server} is {@code top}, or replicates from it directly or through intermediate masters. */
+    static boolean isDownstreamOf(HostPort server, HostPort top, ClusterView view) {
+        Set<HostPort> path = new HashSet<>();
+        HostPort current = server;
+        while (current != null && !current.equals(top) && path.add(current)) {
+            current = view.get(current).source();
+        }
+        return top.equals(current);
+    }
+
     /** Follows the connected receivers upwards from a server, to the first one that is not connected or not reachable. */
-    static HostPort topOf(HostPort server, Map<HostPort, ProbeResult> view) {
+    static HostPort topOf(HostPort server, ClusterView view) {
         HostPort top = server;
-        for (int hops = 0; hops < view.size(); hops++) {
+        for (int hops = 0; hops < view.servers().size(); hops++) {
             ProbeResult at = view.get(top);
-            if (at == null || !at.isConnected() || at.source() == null) {
+            if (!at.isConnected() || at.source() == null) {
                 break;
             }
             top = at.source();
@@ -144,22 +177,6 @@ public final class Replicas {
         return server.server().retrieved().contains(other.server().retrieved().subtract(other.errant()));
     }
 
-    /**
-     * The transactions that a former MariaDB master has lost in a crash, and then skipped as a replica because they have its own {@code
-     * server_id}. Its position does not show the gap.
-     */
-    static GtidSet skipped(ProbeResult replica, Map<HostPort, ProbeResult> view) {
-        ServerStatus status = replica.server();
-        boolean hasReplicatedSince = !status.sources().isEmpty()
-                && status.originated().isEmpty()
-                && !status.everOriginated().isEmpty();
-        return !hasReplicatedSince
-                ? GtidSet.NONE
-                : view.values().stream()
-                        .map(other -> status.ownMissingFrom(other.server()))
-                        .reduce(GtidSet.NONE, GtidSet::union);
-    }
-
     /** Whether a server acts as a master. A failover never stops an applier, so an operator or another tool has done that. */
     static boolean isPromoted(ProbeResult server) {
         return server.isReachable() && server.writable() && !isApplierRunning(server);
@@ -170,21 +187,19 @@ public final class Replicas {
      *
      * @param exempt does not count
      */
-    public static Optional<Blocker> rival(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, Predicate<HostPort> exempt) {
+    public static Optional<Blocker> rival(RegisteredCluster cluster, ClusterView view, Predicate<HostPort> exempt) {
         return cluster.monitoring().orElseThrow().servers().stream()
                 .filter(server -> !server.equals(cluster.master().address()) && !exempt.test(server))
-                .filter(server -> view.containsKey(server) && isPromoted(view.get(server)))
+                .filter(server -> isPromoted(view.get(server)))
                 .findFirst()
                 .map(server -> {
-                    ProbeResult rival = Objects.requireNonNull(view.get(server));
-                    boolean isComplete = view.values().stream()
+                    ProbeResult rival = view.get(server);
+                    boolean isComplete = view.results()
                                     .noneMatch(other -> other.writable() && !other.equals(rival) && isPromoted(other))
-                            && view.values().stream().allMatch(other -> contains(rival, other));
+                            && view.results().allMatch(other -> contains(rival, other));
                     ProbeResult master = view.get(cluster.master().address());
                     // no failover replaces a working master: the operator must make one of the two read-only
-                    String otherwise =
-                            master != null && master.writable() && !cluster.isDemoting() ? "" : force(cluster);
+                    String otherwise = master.writable() && !cluster.isDemoting() ? "" : force(cluster);
                     return new Blocker(
                             Blocker.Kind.SPLIT_BRAIN,
                             server,

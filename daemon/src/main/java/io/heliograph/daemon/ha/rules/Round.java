@@ -4,6 +4,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
@@ -13,7 +14,6 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -22,13 +22,13 @@ import java.util.function.Supplier;
  * The input of the rules for one round of a running reparent. Every action is idempotent, and the phase is in the log, so that a new leader
  * resumes where the previous one stopped.
  *
- * @param sample the reachable servers, each read on the connection that holds its lock
+ * @param sample the servers, each read on the connection that holds its lock
  * @param loss what is known about the last writes of the old master
  * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
  */
 public record Round(
         RegisteredCluster cluster,
-        Sample<Map<HostPort, ProbeResult>> sample,
+        Sample<ClusterView> sample,
         Attempt attempt,
         DataLoss loss,
         ReplicatedState state,
@@ -52,14 +52,15 @@ public record Round(
      */
     private List<Action> fenceReplacedMasters() {
         List<Action> fences = new ArrayList<>();
-        view().forEach((server, at) -> {
-            String run = at.isAlias() ? null : reparent().unfenced().get(server);
+        for (HostPort server : view().reachable()) {
+            ProbeResult at = at(server);
+            String run = reparent().unfenced().get(server);
             if (run != null && !at.writable()) {
                 attempt.fenced.add(server);
             } else if (at.server().run().equals(run) && !attempt.fenced.contains(server)) {
                 fences.addAll(run(server, new Operation.Fence()));
             }
-        });
+        }
         return fences;
     }
 
@@ -90,8 +91,19 @@ public record Round(
         return Objects.requireNonNull(cluster.reparentOrNull());
     }
 
-    Map<HostPort, ProbeResult> view() {
+    ClusterView view() {
         return sample.value();
+    }
+
+    /** The replicas as the request that began the reparent sees them. */
+    Candidates candidates() {
+        Request request = Request.of(reparent());
+        return Candidates.forRequest(
+                cluster,
+                view(),
+                request,
+                request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
+                now.millis());
     }
 
     List<HostPort> servers() {
@@ -99,12 +111,11 @@ public record Round(
     }
 
     boolean isReachable(HostPort server) {
-        return view().containsKey(server);
+        return view().isReachable(server);
     }
 
-    /** The server must be reachable. */
     ProbeResult at(HostPort server) {
-        return Objects.requireNonNull(view().get(server));
+        return view().get(server);
     }
 
     boolean hasTakenLongerThan(Duration duration) {

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -61,8 +62,7 @@ public final class SelfFence {
      * @param view this node's last probe results
      * @param lastQuorum the last round with a leader; null if there has been none since this node started
      */
-    public SelfFence(
-            RegisteredCluster cluster, Map<HostPort, ProbeResult> view, @Nullable NodeContact lastQuorum, Moment now) {
+    public SelfFence(RegisteredCluster cluster, ClusterView view, @Nullable NodeContact lastQuorum, Moment now) {
 
         notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : now;
         // a failover stops the receivers of promotable replicas
@@ -71,7 +71,7 @@ public final class SelfFence {
                     .plus(DOWN_BEFORE_QUORUM_LOSS)
                     .toMillis();
             Set<HostPort> unreachable = lastQuorum.unreachable();
-            view.forEach((server, at) -> {
+            view.servers().forEach((server, at) -> {
                 boolean isDown = at.isReachable() ? !Replicas.isReceiverStarted(at) : unreachable.contains(server);
                 if (isDown && at.sinceMillis() > millis) {
                     ignored.add(server);
@@ -95,12 +95,7 @@ public final class SelfFence {
         HostPort master = cluster.master().address();
         return !appliesTo(cluster) || pausedUntil > millis || cluster.isInMaintenance(master, millis)
                 ? List.of()
-                : cluster.monitoring().orElseThrow().servers().stream()
-                        .filter(server -> !server.equals(master)
-                                && !cluster.policy().noPromote().contains(server)
-                                && !cluster.isInMaintenance(server, millis)
-                                && !Candidates.isInOtherDataCentre(cluster, server))
-                        .toList();
+                : Candidates.allowedBySettings(cluster, millis);
     }
 
     /**
@@ -108,9 +103,9 @@ public final class SelfFence {
      *
      * @param view this node's last probe results
      */
-    public static List<HostPort> leaseReplicas(List<HostPort> promotable, Map<HostPort, ProbeResult> view) {
+    public static List<HostPort> leaseReplicas(List<HostPort> promotable, ClusterView view) {
         return promotable.stream()
-                .filter(server -> Replicas.isReceiverStarted(view.getOrDefault(server, ProbeResult.NOT_PROBED)))
+                .filter(server -> Replicas.isReceiverStarted(view.get(server)))
                 .toList();
     }
 
@@ -126,14 +121,13 @@ public final class SelfFence {
             Sample<?> round,
             HostPort master,
             List<HostPort> promotable,
-            Map<HostPort, ProbeResult> view,
+            ClusterView view,
             Function<HostPort, @Nullable Moment> pendingSince,
             boolean isLocal,
             Moment now) {
         withoutQuorum.observe(round, true);
-        GtidSet masterGtids =
-                view.getOrDefault(master, ProbeResult.NOT_PROBED).server().position();
-        view.forEach((server, at) -> {
+        GtidSet masterGtids = view.get(master).server().position();
+        view.servers().forEach((server, at) -> {
             progress.merge(
                     server,
                     new Progress(at.server().received(), masterGtids),
@@ -148,7 +142,7 @@ public final class SelfFence {
                 doubted.putIfAbsent(server, now.plus(Duration.ofMillis(-at.ageMillis())));
             }
         });
-        if (!isLocal && view.getOrDefault(master, ProbeResult.NOT_PROBED).state() == ProbeResult.State.UNREACHABLE) {
+        if (!isLocal && view.isDown(master)) {
             notBefore = now.plus(RECONNECT_TIME);
         }
         if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(RESPONSE_TIME)) {
@@ -156,26 +150,26 @@ public final class SelfFence {
         }
         return promotable.stream()
                 .filter(server -> !ignored.contains(server)
+                        && !view.isAlias(server)
                         && (!confirmed.containsKey(server) || isOlder(confirmed.get(server), LEASE, round))
                         && isOlder(doubted.get(server), RESPONSE_TIME, round))
                 .findFirst();
     }
 
     /** Whether the last probe of each of these replicas has confirmed it. */
-    public boolean isConfirmed(List<HostPort> promotable, HostPort master, Map<HostPort, ProbeResult> view) {
+    public boolean isConfirmed(List<HostPort> promotable, HostPort master, ClusterView view) {
         return promotable.stream().allMatch(server -> ignored.contains(server) || receives(server, master, view));
     }
 
-    private boolean receives(HostPort server, HostPort master, Map<HostPort, ProbeResult> view) {
-        ProbeResult replica = view.getOrDefault(server, ProbeResult.NOT_PROBED);
-        GtidSet masterGtids =
-                view.getOrDefault(master, ProbeResult.NOT_PROBED).server().position();
+    private boolean receives(HostPort server, HostPort master, ClusterView view) {
+        ProbeResult replica = view.get(server);
+        GtidSet masterGtids = view.get(master).server().position();
         // a replica that is cut off reports a connection until its net timeout
         boolean isStalled = master.equals(replica.source())
                 && progress.containsKey(server)
                 && !progress.get(server).masterGtids().contains(masterGtids)
                 && !replica.server().retrieved().contains(masterGtids);
-        return replica.isAlias() || (master.equals(Replicas.topOf(server, view)) && !isStalled);
+        return view.isAlias(server) || (master.equals(Replicas.topOf(server, view)) && !isStalled);
     }
 
     private static boolean isOlder(@Nullable Moment moment, Duration age, Sample<?> evidence) {

@@ -19,7 +19,7 @@ import io.heliograph.daemon.ha.model.Checklist.Check;
 import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
@@ -65,7 +65,7 @@ public final class Doctor {
         REPLICATION
     }
 
-    private record Request(String alias, List<HostPort> servers) {}
+    private record LoginRequest(String alias, List<HostPort> servers) {}
 
     /**
      * One node's response.
@@ -81,7 +81,7 @@ public final class Doctor {
     private final Topology topology;
     private final Topology.Settings settings;
     private final Executor threads;
-    private final GroupQuery<Request, Logins> query;
+    private final GroupQuery<LoginRequest, Logins> query;
 
     Doctor(ReplicatedLog log, Topology topology, Topology.Settings settings, Executor threads) {
         this.self = log.status().self();
@@ -92,7 +92,7 @@ public final class Doctor {
                 new GroupQuery<>(log, "logins", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::logIn);
     }
 
-    private CompletableFuture<Logins> logIn(Request request) {
+    private CompletableFuture<Logins> logIn(LoginRequest request) {
         Map<User, Map<HostPort, Outcome<LoginCheck>>> logins = new ConcurrentHashMap<>();
         List<CompletableFuture<?>> running = new ArrayList<>();
         for (User user : hasLogin() ? List.of(User.MONITOR, User.ADMIN) : List.<User>of()) {
@@ -153,7 +153,7 @@ public final class Doctor {
         }
 
         Checklist run() {
-            query.broadcast(new Request(cluster.alias(), servers), LOGIN_TIMEOUT.plusSeconds(2))
+            query.broadcast(new LoginRequest(cluster.alias(), servers), LOGIN_TIMEOUT.plusSeconds(2))
                     .join()
                     .forEach((member, response) -> checkNode(member.id(), response.orElse(null)));
             for (User user : List.of(User.MONITOR, User.ADMIN)) {
@@ -519,7 +519,7 @@ public final class Doctor {
                 }
                 return;
             }
-            ReparentPlanner.Plan plan = planner.plan(cluster, Preflight.Request.switchover(null, Set.of(), ""));
+            ReparentPlanner.Plan plan = planner.plan(cluster, Request.switchover(null, Set.of(), ""));
             conclude(Need.SWITCHOVER, plan.problems(), "no blocker; would promote " + plan.candidate());
             List<String> problems = new ArrayList<>();
             planner.checkAutoFailover(cluster, connections, problems).forEach((server, variables) -> {

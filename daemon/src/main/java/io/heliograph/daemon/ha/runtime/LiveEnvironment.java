@@ -250,8 +250,8 @@ final class LiveEnvironment implements AutoCloseable {
         return probe.probe(server, call.maxConnectionAge())
                 .thenApply(Outcome::ok)
                 .exceptionally(DatabaseProbe::outcomeOf)
-                .whenComplete((outcome, never) -> adminThreads.setUnreachable(
-                        server, outcome.state() == Outcome.State.UNREACHABLE && probedBy.containsKey(server)));
+                .whenComplete((outcome, never) ->
+                        adminThreads.setUnreachable(server, outcome.isDown() && probedBy.containsKey(server)));
     }
 
     private CompletableFuture<Boolean> barrier() {

@@ -22,15 +22,15 @@ final class PreflightServers implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final Map<HostPort, MySqlAdmin> connections = new HashMap<>();
-    private final Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> outcomes = new HashMap<>();
-    private final Map<HostPort, ServerStatus> statuses = new LinkedHashMap<>();
+    private final Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
 
     /** Probes the servers in parallel, and waits for them. */
     PreflightServers(List<HostPort> servers, Function<HostPort, MySqlAdmin> connect, Executor threads) {
+        Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> probes = new LinkedHashMap<>();
         for (HostPort server : servers) {
             MySqlAdmin admin = connect.apply(server);
             connections.put(server, admin);
-            outcomes.put(
+            probes.put(
                     server,
                     CompletableFuture.supplyAsync(() -> MySqlAdmin.Request.outcomeOf(admin::status), threads)
                             .completeOnTimeout(
@@ -38,7 +38,7 @@ final class PreflightServers implements AutoCloseable {
                                     TIMEOUT.toMillis(),
                                     TimeUnit.MILLISECONDS));
         }
-        servers.forEach(server -> outcome(server).result().ifPresent(status -> statuses.put(server, status)));
+        probes.forEach((server, probe) -> outcomes.put(server, probe.join()));
     }
 
     MySqlAdmin get(HostPort server) {
@@ -46,12 +46,17 @@ final class PreflightServers implements AutoCloseable {
     }
 
     Outcome<ServerStatus> outcome(HostPort server) {
-        return Objects.requireNonNull(outcomes.get(server)).join();
+        return Objects.requireNonNull(outcomes.get(server));
+    }
+
+    /** In the order of the cluster. */
+    Map<HostPort, Outcome<ServerStatus>> outcomes() {
+        return outcomes;
     }
 
     /** The servers that responded, in the order of the cluster. */
     Map<HostPort, ServerStatus> statuses() {
-        return statuses;
+        return Outcome.successes(outcomes);
     }
 
     @Override

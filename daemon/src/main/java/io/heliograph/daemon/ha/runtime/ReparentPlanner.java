@@ -13,14 +13,14 @@ import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
-import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.daemon.ha.rules.FailoverSetup;
 import io.heliograph.daemon.ha.rules.Preflight;
-import io.heliograph.daemon.ha.rules.Preflight.Request;
 import io.heliograph.daemon.ha.rules.Replicas;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -255,9 +255,10 @@ public final class ReparentPlanner {
         List<HostPort> excluded = cluster.acks().excluded();
         boolean isAsync = next.policy().maxDataLossMillis() > 0;
         boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
-        Map<HostPort, ProbeResult> view = Replicas.view(planned, topology.names(planned, statuses), statuses);
+        ClusterView view = Replicas.view(
+                planned, ClusterView.Basis.PREFLIGHT, topology.names(planned, statuses), servers.outcomes());
         // the policy outlasts every maintenance
-        Candidates candidates = Candidates.of(planned, view, Long.MAX_VALUE);
+        Candidates candidates = Candidates.forSwitchover(planned, view, Long.MAX_VALUE);
         for (HostPort address : next.servers()) {
             ServerStatus status = statuses.get(address);
             if (excluded.contains(address)) {
@@ -289,7 +290,7 @@ public final class ReparentPlanner {
         if (isAsync && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
             problems.add("no replica can be promoted");
         }
-        if (!view.containsKey(master)) {
+        if (!view.isReachable(master)) {
             return null;
         }
         // read_only does not stop the no-op transaction of the tests, which would become errant
@@ -433,10 +434,8 @@ public final class ReparentPlanner {
         HostPort named = request.candidate();
         Preflight preflight = new Preflight(
                 cluster,
-                named == null
-                        ? request
-                        : new Request(resolve(cluster, named), request.kind(), request.ignored(), request.reason()),
-                servers::outcome,
+                named == null ? request : request.withCandidate(resolve(cluster, named)),
+                servers.outcomes(),
                 statuses -> topology.names(cluster, statuses),
                 topology.report(cluster.alias()).get(from),
                 System.currentTimeMillis());

@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -177,6 +178,11 @@ public final class Topology implements AutoCloseable {
         return loop.ask(new Query.Probes(alias));
     }
 
+    /** This node's view of a monitored cluster, without errant transactions. */
+    public ClusterView view(RegisteredCluster cluster) {
+        return Replicas.view(cluster, report(cluster.alias()));
+    }
+
     /** See {@link Query.Lags}. Empty if the controller does not reply, because the other metrics matter most then. */
     public Map<String, Map<HostPort, Integer>> lags(Collection<String> aliases) {
         try {
@@ -221,23 +227,21 @@ public final class Topology implements AutoCloseable {
     }
 
     /**
-     * The merged probe results of these nodes, by server.
+     * The merged probe results of these nodes, for display: they need not be a majority.
      *
      * @param reports one for each node
      */
-    public static Map<HostPort, ProbeResult> merge(
-            RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
+    public static ClusterView merge(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
         List<Map<HostPort, ProbeResult>> some =
                 reports.stream().filter(report -> !report.isEmpty()).toList();
         List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
         return ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
-                .map(ClusterView::withAliases)
-                .orElse(Map.of());
+                .orElseGet(() -> ClusterView.of(ClusterView.Basis.MAJORITY, servers, Map.of()));
     }
 
     /** The candidates for promotion, evaluated on the result of {@link #merge}. */
     public static Candidates candidates(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
-        return Candidates.of(cluster, merge(cluster, reports), System.currentTimeMillis());
+        return Candidates.forSwitchover(cluster, merge(cluster, reports), System.currentTimeMillis());
     }
 
     @Override

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -251,8 +251,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         ReparentPlanner.Plan plan;
         try {
             HostPort to = designated.equals(":") ? null : HostPort.parse(designated);
-            plan = topology.planner()
-                    .plan(found.get(), Preflight.Request.switchover(to, Set.of(), "graceful-master-takeover"));
+            plan = topology.planner().plan(found.get(), Request.switchover(to, Set.of(), "graceful-master-takeover"));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }

@@ -141,16 +141,17 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
         HostPort master = cluster.master().address();
         Map<HostPort, ProbeResult> probes =
                 cluster.monitoring().isEmpty() ? Map.of() : topology.report(cluster.alias());
-        Candidates candidates = cluster.monitoring().isEmpty()
-                ? new Candidates(List.of(), List.of())
-                : Topology.candidates(cluster, List.of(probes));
+        Optional<Candidates> candidates =
+                cluster.monitoring().map(monitored -> Topology.candidates(cluster, List.of(probes)));
         Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
         names.add(0, master);
         for (HostPort server : names) {
-            Condition condition =
-                    candidates.get(server).map(Candidate::condition).orElse(Condition.NONE);
+            Condition condition = candidates
+                    .flatMap(all -> all.get(server))
+                    .map(Candidate::condition)
+                    .orElse(Condition.NONE);
             servers.put(server, instance(cluster, server, probes.get(server), condition));
         }
         return servers;

@@ -123,6 +123,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
                 ? json.put("candidate", ready.candidate().toString())
                         .put("reason", ready.reason())
                         .put("worstCaseLossMillis", ready.worstCaseLossMillis())
+                        .<ObjectNode>set("candidates", addresses(ready.candidates()))
                         .set("warnings", Json.array(ready.warnings()))
                 : json.set("blockers", blockers(((Readiness.Blocked) readiness).blockers()));
     }

@@ -82,8 +82,8 @@ public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
         if (cluster.monitoring().filter(each -> each.servers().contains(asked)).isEmpty()) {
             throw new HttpProblem(ProblemKind.NOT_FOUND, asked + " is not a monitored server of " + cluster.alias());
         }
-        String problem = ReadTraffic.problem(
-                cluster, asked, topology.report(cluster.alias()), maxLagMillis, System.currentTimeMillis());
+        String problem =
+                ReadTraffic.problem(cluster, asked, topology.view(cluster), maxLagMillis, System.currentTimeMillis());
         return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }
 

@@ -108,8 +108,8 @@ public final class PublishCheck {
     private static Finding finding(ProbeResult result) {
         return switch (result.state()) {
             case REACHABLE -> result.writable() ? Finding.WRITABLE : Finding.READ_ONLY;
-            case UNREACHABLE -> Finding.UNREACHABLE;
-            case FAILED, NOT_PROBED -> Finding.UNKNOWN;
+            case UNREACHABLE, REFUSING -> Finding.UNREACHABLE;
+            case FAILED, NOT_PROBED, OTHER_IDENTITY -> Finding.UNKNOWN;
         };
     }
 }

@@ -7,7 +7,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.rules.Hooks;
-import io.heliograph.daemon.ha.rules.Preflight.Request;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;

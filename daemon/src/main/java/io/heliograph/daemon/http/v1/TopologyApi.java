@@ -7,11 +7,13 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -156,7 +158,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
         // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
-        Map<HostPort, ProbeResult> own = Candidates.withErrantTransactions(cluster, topology.report(alias));
+        ClusterView own = ErrantTransactions.mark(cluster, topology.view(cluster));
         return topology.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
             json.put("master", cluster.master().address().toString());
@@ -166,13 +168,15 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
             ArrayNode servers = json.putArray("servers");
-            Map<HostPort, ProbeResult> merged = Topology.merge(cluster, byNode.values());
-            Candidates candidates = Candidates.of(cluster, merged, System.currentTimeMillis());
+            ClusterView merged = Topology.merge(cluster, byNode.values());
+            Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
             for (HostPort server : monitoring.servers()) {
-                ProbeResult probe = merged.getOrDefault(server, ProbeResult.NOT_PROBED);
+                ProbeResult probe = merged.isAlias(server)
+                        ? ProbeResult.alias(
+                                Objects.requireNonNull(merged.aliases().get(server)), false)
+                        : merged.get(server);
                 GtidSet errant = errant(server, cluster, own);
-                ServerStatus status =
-                        own.getOrDefault(server, ProbeResult.NOT_PROBED).server();
+                ServerStatus status = own.get(server).server();
                 servers.add(describe(server, cluster, candidates, byNode)
                         .put("dataCentre", monitoring.placement().dataCentres().get(server))
                         .put("source", Objects.toString(probe.source(), null))
@@ -193,10 +197,9 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
     }
 
     /** Null if they cannot be determined, and for the master. */
-    private static @Nullable GtidSet errant(
-            HostPort server, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
-        ProbeResult probe = probes.getOrDefault(server, ProbeResult.NOT_PROBED);
-        ProbeResult master = probes.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED);
+    private static @Nullable GtidSet errant(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        ProbeResult master = view.get(cluster.master().address());
         if (server.equals(cluster.master().address())
                 || !probe.isReachable()
                 || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
@@ -236,8 +239,8 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         Severity fault = isMaster ? Severity.CRITICAL : Severity.WARNING;
         return switch (probe.state()) {
             case NOT_PROBED -> new Verdict(null, "not probed");
-            case UNREACHABLE -> new Verdict(fault, "unreachable");
-            case FAILED -> new Verdict(Severity.WARNING, "probe failed");
+            case UNREACHABLE, REFUSING -> new Verdict(fault, "unreachable");
+            case FAILED, OTHER_IDENTITY -> new Verdict(Severity.WARNING, "probe failed");
             case REACHABLE -> {
                 if (isMaster) {
                     yield !probe.writable()
@@ -284,7 +287,11 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
 
     private static ObjectNode json(ProbeResult probeResult) {
         return Json.object()
-                .put("state", probeResult.state().name().toLowerCase(Locale.ROOT))
+                .put(
+                        "state",
+                        (probeResult.isDown() ? ProbeResult.State.UNREACHABLE : probeResult.state())
+                                .name()
+                                .toLowerCase(Locale.ROOT))
                 .put("writable", probeResult.writable())
                 .put("source", Objects.toString(probeResult.source(), null))
                 .put("receiving", probeResult.receiving())

@@ -1154,13 +1154,14 @@ components:
     Readiness:
       description: >-
         What would happen if the master died now, by the probes of the responding node. Null for PostgreSQL, and if that node has no
-        login. If ready, it has candidate, reason, worstCaseLossMillis and warnings; otherwise blockers.
+        login. If ready, it has candidate, reason, candidates, worstCaseLossMillis and warnings; otherwise blockers.
       type: [object, "null"]
       properties:
         automatic: { description: "If false, automatic failover is off, and the rest says what would happen if it were on.", type: boolean }
         ready: { type: boolean }
-        candidate: { description: "It would be promoted, unless another replica has received more by then.", $ref: "#/components/schemas/HostPort" }
+        candidate: { description: "It would be promoted, unless another candidate has received more by then.", $ref: "#/components/schemas/HostPort" }
         reason: { description: Why the candidate ranks first., type: string }
+        candidates: { description: All replicas that it may promote., type: array, minItems: 1, items: { $ref: "#/components/schemas/HostPort" } }
         worstCaseLossMillis: { description: "The period of acknowledged writes that may be lost; 0 with semi-sync.", type: integer }
         warnings: { description: Failures that would block the failover or lose more., type: array, items: { type: string } }
         blockers: { description: The most important first., type: array, minItems: 1, items: { $ref: "#/components/schemas/Blocker" } }

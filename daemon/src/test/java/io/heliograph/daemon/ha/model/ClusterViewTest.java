@@ -33,6 +33,41 @@ class ClusterViewTest {
         assertThat(merged(State.UNREACHABLE, State.UNREACHABLE, State.FAILED)).isEqualTo(State.FAILED);
     }
 
+    /** A firewall between two data centres can reject connections, too. */
+    @Test
+    void when_only_some_nodes_are_refused_then_the_server_is_unreachable_rather_than_refusing() {
+        assertThat(merged(State.REFUSING, State.REFUSING, State.REFUSING)).isEqualTo(State.REFUSING);
+        assertThat(merged(State.REFUSING, State.REFUSING, State.UNREACHABLE)).isEqualTo(State.UNREACHABLE);
+    }
+
+    @Test
+    void when_a_node_has_no_result_or_an_alias_then_its_view_says_which() {
+        HostPort unprobed = HostPort.parse("db2:3306");
+        HostPort virtual = HostPort.parse("vip:3306");
+
+        ClusterView view = ClusterView.of(
+                ClusterView.Basis.OWN_PROBES,
+                List.of(DB1, unprobed, virtual),
+                Map.of(DB1, ProbeResult.reachable(true, null, false), virtual, ProbeResult.alias(DB1, true)));
+
+        assertThat(view.servers().keySet()).containsExactly(DB1, unprobed);
+        assertThat(view.reachable()).containsExactly(DB1);
+        assertThat(view.isDown(unprobed)).isFalse();
+        assertThat(view.aliases()).containsExactly(Map.entry(virtual, DB1));
+    }
+
+    @Test
+    void when_a_server_responds_with_an_error_then_it_is_down_only_for_a_locked_read() {
+        Map<HostPort, ProbeResult> results = Map.of(DB1, ProbeResult.without(State.FAILED, "Too many connections"));
+
+        assertThat(ClusterView.of(ClusterView.Basis.OWN_PROBES, List.of(DB1), results)
+                        .isDown(DB1))
+                .isFalse();
+        assertThat(ClusterView.of(ClusterView.Basis.LOCKED_READS, List.of(DB1), results)
+                        .isDown(DB1))
+                .isTrue();
+    }
+
     @Test
     void when_an_event_was_never_seen_then_it_does_not_get_older() {
         assertThat(ServerHistory.NONE.olderBy(50)).isEqualTo(ServerHistory.NONE);

@@ -56,7 +56,8 @@ class CandidatesTest {
                 FailoverPolicy.manual(noPromote),
                 null,
                 FailoverRestrictions.NONE);
-        Candidates candidates = Candidates.of(cluster, Candidates.withErrantTransactions(cluster, view), 0);
+        Candidates candidates =
+                Candidates.forSwitchover(cluster, ErrantTransactions.mark(cluster, Replicas.view(cluster, view)), 0);
         assertThat(candidates.eligible()).as("the other replica").contains(OTHER);
         return candidates.get(REPLICA).orElseThrow();
     }
@@ -175,7 +176,9 @@ class CandidatesTest {
                     policy,
                     null,
                     FailoverRestrictions.NONE);
-            assertThat(Candidates.of(cluster, view, 0).faulty().map(Candidate::condition))
+            assertThat(Candidates.forSwitchover(cluster, Replicas.view(cluster, view), 0)
+                            .faulty()
+                            .map(Candidate::condition))
                     .isEqualTo(policy.isAutomatic() ? Optional.of(Condition.FAILOVER_UNAVAILABLE) : Optional.empty());
         }
     }

@@ -164,7 +164,7 @@ class DecisionTableTest {
                             null,
                             false)));
         }
-        return new ClusterView(all, new HashSet<>(all.keySet()), Map.of());
+        return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of());
     }
 
     private static Verdict decide(String servers, int reported) {

@@ -10,6 +10,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Revision;
@@ -74,7 +75,7 @@ class RankingTest {
                         FailoverPolicy.NONE,
                         null,
                         FailoverRestrictions.NONE),
-                view);
+                ClusterView.of(ClusterView.Basis.LOCKED_READS, monitoring.servers(), view));
         HostPort best = ranking.best(List.of(FAR, NEAR)).orElseThrow();
         return best + ": " + ranking.reason(best, List.of(FAR, NEAR));
     }

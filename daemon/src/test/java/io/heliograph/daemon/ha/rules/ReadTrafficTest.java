@@ -54,7 +54,7 @@ class ReadTrafficTest {
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
                 new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0));
-        return ReadTraffic.problem(cluster, server, view, 5_000, millis);
+        return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), 5_000, millis);
     }
 
     @Test

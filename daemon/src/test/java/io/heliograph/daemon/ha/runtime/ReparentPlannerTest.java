@@ -14,7 +14,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Preflight.Request;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.masters.WriteOutcome;

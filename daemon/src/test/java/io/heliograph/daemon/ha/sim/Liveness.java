@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
  * Checks the liveness properties. Each check advances the simulation.
  *
  * <dl>
- *   <dt>L1<dd>If readiness says {@code Ready(X)} and only the master fails, X or a candidate with more transactions accepts writes within
+ *   <dt>L1<dd>If readiness says {@code Ready(X)} and only the master fails, a candidate that it has listed accepts writes within
  *       the documented time, under any leader, unless a hook vetoes.
  *   <dt>L2<dd>A cluster without a writable master shows a blocker, and an operator who runs its command gets a writable master.
  *   <dt>L3<dd>After the faults end, every server converges to the settings of its role, and every deadline takes effect when it expires.
@@ -22,8 +22,7 @@ import java.util.function.BooleanSupplier;
  * <h2>Exemptions beyond the design</h2>
  *
  * <ol>
- *   <li>L1 and L2 add the time of the hooks. L1 adds that of an election, and of the fallback of a new master without ACKs. A candidate with as many
- *       transactions as X will do.
+ *   <li>L1 and L2 add the time of the hooks. L1 adds that of an election, and of the fallback of a new master without ACKs.
  *   <li>L1 and L2 add a longer failover delay, and L1 adds it again for a leader that has restarted. L1 also adds an ordinary semi-sync
  *       timeout, for which the first commit of a new master without replicas waits.
  *   <li>L1 adds the receive lag of a slow semi-sync replica, which delays every commit of the new master (seed 151).
@@ -124,6 +123,9 @@ final class Liveness {
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
         }
+        sim.check(
+                ready.candidates().contains(sim.master().address()),
+                "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
         sim.check(
                 candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);

@@ -73,9 +73,7 @@ final class SimConnections {
                 () -> responds(server),
                 start + timeoutMillis,
                 () -> {
-                    Outcome<T> outcome = server.isRunning()
-                            ? read.get()
-                            : Outcome.failed(Outcome.State.UNREACHABLE, Outcome.CONNECTION_REFUSED);
+                    Outcome<T> outcome = server.isRunning() ? read.get() : Outcome.refused();
                     process.after(sim.latency(server), () -> done.accept(outcome));
                 },
                 timeOut);

@@ -13,10 +13,12 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -196,13 +198,18 @@ final class SimOperator {
         SimNode node = sim.leader();
         RegisteredCluster cluster = sim.cluster();
         HostPort candidate = option(words, "--candidate");
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
+        cluster.monitoring()
+                .orElseThrow()
+                .servers()
+                .forEach(address -> outcomes.put(address, probe(node, sim.servers.get(address))));
         Preflight preflight = new Preflight(
                 cluster,
                 words.get(1).equals("failover")
-                        ? Preflight.Request.failover(candidate, words.contains("--force"), "")
-                        : Preflight.Request.switchover(
+                        ? Request.failover(candidate, words.contains("--force"), "")
+                        : Request.switchover(
                                 candidate, words.contains("hook-veto") ? Set.of(Blocker.Kind.HOOK_VETO) : Set.of(), ""),
-                address -> probe(node, sim.servers.get(address)),
+                outcomes,
                 statuses -> node.ask(new Query.Names(cluster, statuses)),
                 node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),
                 wallMillis());

@@ -106,6 +106,8 @@ public final class SimServer {
 
     private long delayMillis;
     private int starts = 1;
+    /** The index of the server whose {@code server_id} it has. */
+    private int idIndex;
 
     // the process
     private State state = State.RUNNING;
@@ -158,6 +160,7 @@ public final class SimServer {
     SimServer(SimServers servers, int index, HostPort address, String version) {
         this.servers = servers;
         this.index = index;
+        this.idIndex = index;
         this.address = address;
         this.version = version;
         this.isMariaDb = version.contains("MariaDB");
@@ -767,6 +770,12 @@ public final class SimServer {
         startReplication();
     }
 
+    /** Restarts it with the other server's id, as after copying an option file. Its own transactions are not modelled. */
+    void restartWithIdOf(SimServer other) {
+        idIndex = other.idIndex;
+        restart(true);
+    }
+
     /** MariaDB's {@code init_rpl_role = SLAVE}: a restart removes the transactions that were waiting for an ACK. */
     public void setTruncatesOnRestart(boolean isEnabled) {
         truncatesOnRestart = isEnabled;
@@ -923,7 +932,7 @@ public final class SimServer {
     }
 
     private String id() {
-        return isMariaDb ? Integer.toString(index + 1) : origin(index);
+        return isMariaDb ? Integer.toString(idIndex + 1) : origin(idIndex);
     }
 
     private String origin(int server) {

@@ -5,6 +5,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Action;
@@ -43,10 +44,16 @@ final class SimSetup {
                 FailoverPolicy.asynchronous(maxDataLossMillis, cluster.policy().noPromote()),
                 current.placement());
         Map<HostPort, ServerStatus> statuses = read().value();
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new HashMap<>();
+        statuses.forEach((server, status) -> outcomes.put(server, Outcome.ok(status)));
         this.rules = new FailoverSetup(
                 cluster,
                 settings,
-                Replicas.view(cluster, sim.leader().ask(new Query.Names(cluster, statuses)), statuses),
+                Replicas.view(
+                        cluster,
+                        ClusterView.Basis.PREFLIGHT,
+                        sim.leader().ask(new Query.Names(cluster, statuses)),
+                        outcomes),
                 master.semiSyncReplicas(0),
                 sim.log.state(),
                 sim.leader().wallMillis());

@@ -105,7 +105,9 @@ class HeadlineTest {
 
     @Test
     void when_automatic_failover_is_on_then_all_is_well_only_while_it_is_ready() {
-        automatic(Condition.NONE, new Readiness.Ready(HostPort.parse("db2:1"), "", 0, List.of()));
+        automatic(
+                Condition.NONE,
+                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0, List.of()));
         expect(Severity.OK, "All is well: 3 data centres agree on 1 master; 1 ready for automatic failover");
 
         automatic(Condition.NONE, PAUSED);

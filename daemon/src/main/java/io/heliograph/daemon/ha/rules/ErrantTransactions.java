@@ -1,0 +1,82 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.HashSet;
+import java.util.Set;
+
+/** Finds the transactions by which a MySQL or MariaDB replica differs from the rest of its cluster. */
+public final class ErrantTransactions {
+
+    private ErrantTransactions() {}
+
+    /**
+     * Returns a copy of the view with {@link ProbeResult#errant} set for each replica: the transactions that originated on it, or on its
+     * sources, and that no other server has.
+     */
+    public static ClusterView mark(RegisteredCluster cluster, ClusterView view) {
+        Monitoring monitoring = cluster.monitoring().orElseThrow();
+        ClusterView direct = view.map((server, probe) -> {
+            if (probe.server().sources().isEmpty() || monitoring.kind() != Monitoring.Kind.MYSQL) {
+                return probe;
+            }
+            GtidSet errant = uniqueTo(probe.server().originated(), server, view);
+            for (KnownServer known : monitoring.known()) {
+                // use the GTID sets in the Raft log too, because a server may be down
+                errant = known.server().equals(server) || errant.isEmpty()
+                        ? errant
+                        : errant.subtract(GtidSet.parse(known.position()));
+            }
+            return probe.with(errant);
+        });
+        return direct.map((server, probe) -> probe.with(withInherited(server, direct)));
+    }
+
+    /** A replica inherits the errant transactions that it has received from its intermediate masters. */
+    private static GtidSet withInherited(HostPort server, ClusterView direct) {
+        ProbeResult probe = direct.get(server);
+        GtidSet errant = probe.errant();
+        Set<HostPort> path = new HashSet<>(Set.of(server));
+        HostPort source = probe.source();
+        while (source != null && path.add(source)) {
+            ProbeResult upstream = direct.get(source);
+            GtidSet missing = upstream.errant().subtract(probe.server().retrieved());
+            errant = errant.union(upstream.errant().subtract(missing));
+            source = upstream.source();
+        }
+        return errant;
+    }
+
+    /** The subset of {@code originated} that no server has, apart from {@code server} and its downstream replicas. */
+    static GtidSet uniqueTo(GtidSet originated, HostPort server, ClusterView view) {
+        GtidSet rest = originated;
+        for (HostPort other : view.servers().keySet()) {
+            rest = rest.isEmpty() || Replicas.isDownstreamOf(other, server, view)
+                    ? rest
+                    : rest.subtract(view.get(other).server().retrieved());
+        }
+        return rest;
+    }
+
+    /**
+     * The transactions that a former MariaDB master has lost in a crash, and then skipped as a replica because they have its own {@code
+     * server_id}. Its position does not show the gap.
+     */
+    static GtidSet skipped(ProbeResult replica, ClusterView view) {
+        ServerStatus status = replica.server();
+        boolean hasReplicatedSince = !status.sources().isEmpty()
+                && status.originated().isEmpty()
+                && !status.everOriginated().isEmpty();
+        return !hasReplicatedSince
+                ? GtidSet.NONE
+                : view.results()
+                        .map(other -> status.ownMissingFrom(other.server()))
+                        .reduce(GtidSet.NONE, GtidSet::union);
+    }
+}

@@ -1,0 +1,118 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Readiness, preflight checks and the running failover agree on who may be promoted. */
+class CandidateScenarioTest extends Scenario {
+
+    private void startWithTwins(Setup setup) {
+        start(setup);
+        last.restartWithIdOf(db2);
+        sim.operator.prefer(last);
+        sim.run(25_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_two_replicas_share_a_server_id_then_the_failover_promotes_neither(String version) {
+        startWithTwins(Setup.semiSync(version, 4));
+        assertThat(ready().candidates()).containsExactly(sim.db(3).address());
+
+        db1.kill();
+
+        expectMaster(sim.db(3));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_only_replicas_with_the_same_server_id_have_the_last_writes_then_they_pass_them_on(String version) {
+        startWithTwins(Setup.semiSync(version, 4));
+        sim.db(3).setReceiveLag(1_000);
+        sim.run(2_000);
+
+        db1.kill();
+
+        expectMaster(sim.db(3));
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"failover orders", "failover orders --force"})
+    void when_two_replicas_share_a_server_id_then_a_manual_failover_promotes_neither(String command) {
+        startWithTwins(Setup.semiSync(MARIADB, 4).manual());
+        db1.kill();
+
+        heliograph(command);
+
+        expectMaster(sim.db(3));
+    }
+
+    /** Without writes, the stopped replica lacks nothing. */
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_preferred_replica_is_stopped_then_the_one_that_readiness_has_listed_is_promoted(String version) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.prefer(last);
+        sim.applications.isIdle = true;
+        sim.run(1_000);
+        last.stopReplication();
+        sim.run(5_000);
+        assertThat(ready().candidates()).containsExactly(db2.address());
+
+        db1.kill();
+        sim.applications.isIdle = false;
+
+        expectMaster(db2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_preferred_replica_is_below_an_intermediate_master_then_it_is_promoted_as_readiness_says(
+            String version) {
+        start(Setup.asynchronous(version, 3).below(3, 2));
+        sim.operator.prefer(last);
+        sim.run(2_000);
+        assertThat(ready().candidate()).isEqualTo(last.address());
+
+        db1.kill();
+
+        expectMaster(last);
+        sim.expect("the intermediate master follows", 5_000, () -> db2.replicatesFrom(last));
+    }
+
+    @Test
+    void when_the_only_listed_replica_dies_with_the_master_then_the_stopped_one_is_the_last_resort() {
+        start(Setup.asynchronous(MYSQL, 3));
+        sim.applications.isIdle = true;
+        sim.run(1_000);
+        last.stopReplication();
+        sim.run(5_000);
+
+        db1.kill();
+        db2.kill();
+        sim.applications.isIdle = false;
+
+        expectMaster(last);
+    }
+
+    @Test
+    void when_a_failover_has_ended_then_the_next_one_promotes_no_twin_either() {
+        start(Setup.asynchronous(MARIADB, 5).timing(1_400, 0));
+        sim.operator.prefer(db2);
+        sim.run(2_000);
+        db1.kill();
+        expectMaster(db2);
+        last.restartWithIdOf(sim.db(3));
+        sim.run(25_000);
+        assertThat(ready().candidates()).containsExactly(sim.db(4).address());
+
+        db2.kill();
+        sim.log.elect(sim.nodes.get(1));
+
+        expectMaster(sim.db(4));
+    }
+}

@@ -403,7 +403,7 @@ public final class Daemon implements AutoCloseable {
         metrics.watchTopology(topology::statuses, alias -> node.state()
                 .clusters()
                 .get(alias)
-                .filter(cluster -> cluster.policy().isEnabled())
+                .filter(cluster -> cluster.policy().isAutomatic())
                 .isPresent());
         metrics.watchLags(() -> topology.lags(topology.statuses().keySet()));
         metrics.watchRaft(node.log()::status);

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -153,7 +154,7 @@ public final class BinaryFormat {
             writePlacement(out, monitoring.placement());
             writeHostPorts(out, monitoring.eligible());
             writeKnown(out, monitoring.known());
-            writeAckState(out, monitoring.acks());
+            writeRoleState(out, monitoring.roles());
         }
     }
 
@@ -164,7 +165,12 @@ public final class BinaryFormat {
         }
         in.reset();
         return new Monitoring(
-                readKind(in), readHostPorts(in), readPlacement(in), readHostPorts(in), readKnown(in), readAckState(in));
+                readKind(in),
+                readHostPorts(in),
+                readPlacement(in),
+                readHostPorts(in),
+                readKnown(in),
+                readRoleState(in));
     }
 
     private static void writeSemiSync(DataOutputStream out, SemiSync semiSync) throws IOException {
@@ -180,6 +186,7 @@ public final class BinaryFormat {
     public static void writePolicy(DataOutputStream out, FailoverPolicy policy) throws IOException {
         out.writeByte(policy.mode().wireId());
         writeSemiSync(out, policy.semiSync());
+        out.writeBoolean(policy.isStrict());
         out.writeLong(policy.maxDataLossMillis());
         writeHostPorts(out, policy.noPromote());
         out.writeLong(policy.timing().delayMillis());
@@ -190,6 +197,7 @@ public final class BinaryFormat {
         return new FailoverPolicy(
                 ofWireId(FailoverPolicy.Mode.values(), FailoverPolicy.Mode::wireId, in),
                 readSemiSync(in),
+                in.readBoolean(),
                 in.readLong(),
                 readHostPorts(in),
                 new FailoverPolicy.Timing(in.readLong(), in.readLong()));
@@ -222,14 +230,34 @@ public final class BinaryFormat {
         return new Placement(readTexts(in), readHostPorts(in), in.readBoolean());
     }
 
-    static void writeAckState(DataOutputStream out, AckState state) throws IOException {
-        writeTexts(out, state.verifiedRuns());
-        writeHostPorts(out, state.excluded());
-        writeHostPorts(out, state.restarting());
+    /** Writes the version, the protection, the sorted addresses, and then the entry of each. */
+    static void writeRoleState(DataOutputStream out, RoleState state) throws IOException {
+        out.writeLong(state.version());
+        out.writeByte(state.protection().wireId());
+        List<HostPort> servers = Monitoring.sorted(List.copyOf(state.servers().keySet()));
+        writeHostPorts(out, servers);
+        for (HostPort server : servers) {
+            RoleState.Server entry = state.of(server);
+            writeString(out, entry.run());
+            writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
+            writeHostPorts(out, entry.formerSources());
+        }
     }
 
-    static AckState readAckState(DataInputStream in) throws IOException {
-        return new AckState(readTexts(in), readHostPorts(in), readHostPorts(in));
+    static RoleState readRoleState(DataInputStream in) throws IOException {
+        long version = in.readLong();
+        RoleState.Protection protection = ofWireId(RoleState.Protection.values(), RoleState.Protection::wireId, in);
+        Map<HostPort, RoleState.Server> servers = new HashMap<>();
+        for (HostPort server : readHostPorts(in)) {
+            servers.put(
+                    server,
+                    new RoleState.Server(
+                            readString(in),
+                            Set.copyOf(readList(
+                                    in, unused -> ofWireId(RoleState.Flag.values(), RoleState.Flag::wireId, in))),
+                            readHostPorts(in)));
+        }
+        return new RoleState(version, protection, servers);
     }
 
     /** Writes a byte, 0 or 1, then the settings if it is 1. */
@@ -272,13 +300,14 @@ public final class BinaryFormat {
         writeHostPort(out, reparent.to());
         out.writeByte(reparent.phase().wireId());
         writeHostPorts(out, reparent.earlierMasters());
-        writeTexts(out, reparent.unfenced());
+
         writeSemiSync(out, reparent.baseline().semiSync());
         out.writeBoolean(reparent.baseline().isAsynchronous());
         writeHostPorts(out, reparent.baseline().witnesses());
-        writeHostPorts(out, reparent.baseline().stoppedReplicas());
+        writeHostPorts(out, reparent.baseline().runningReceivers());
+        writeHostPorts(out, reparent.baseline().runningAppliers());
         writeString(out, reparent.baseline().minimumGtids());
-        writeHostPorts(out, reparent.errantServers());
+        writeProgress(out, reparent.progress());
         writeString(out, reparent.reason());
         writeString(out, reparent.by());
         writeSteps(out, reparent.timeline());
@@ -293,13 +322,45 @@ public final class BinaryFormat {
                 readHostPort(in),
                 ofWireId(Reparent.Phase.values(), Reparent.Phase::wireId, in),
                 readHostPorts(in),
-                readTexts(in),
                 new Reparent.Baseline(
-                        readSemiSync(in), in.readBoolean(), readHostPorts(in), readHostPorts(in), readString(in)),
-                readHostPorts(in),
+                        readSemiSync(in),
+                        in.readBoolean(),
+                        readHostPorts(in),
+                        readHostPorts(in),
+                        readHostPorts(in),
+                        readString(in)),
+                readProgress(in),
                 readString(in),
                 readString(in),
                 readSteps(in));
+    }
+
+    static void writeProgress(DataOutputStream out, Reparent.Progress progress) throws IOException {
+        out.writeBoolean(progress.needsPreFailover());
+        out.writeBoolean(progress.hasPreFailoverSucceeded());
+        String failure = progress.postPromoteFailure();
+        out.writeBoolean(failure != null);
+        if (failure != null) {
+            writeString(out, failure);
+        }
+        Reparent.Wait wait = progress.waitingFor();
+        out.writeBoolean(wait != null);
+        if (wait != null) {
+            writeString(out, wait.name());
+            writeOptionalHostPort(out, wait.server());
+            writeString(out, wait.message());
+            writeString(out, wait.command());
+        }
+    }
+
+    static Reparent.Progress readProgress(DataInputStream in) throws IOException {
+        return new Reparent.Progress(
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean() ? readString(in) : null,
+                in.readBoolean()
+                        ? new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readString(in))
+                        : null);
     }
 
     public static void writeSteps(DataOutputStream out, List<Step> steps) throws IOException {

@@ -46,12 +46,15 @@ public sealed interface Command {
         ADD_CLUSTER(32, AddCluster.class),
         CONFIGURE_CLUSTER(33, ConfigureCluster.class),
         ACKNOWLEDGE(34, Acknowledge.class),
-        SUSPEND_FAILOVER(35, SuspendFailover.class),
+
         ADVANCE_REPARENT(36, AdvanceReparent.class),
         ABORT_REPARENT(37, AbortReparent.class),
-        SET_ACK_STATE(38, SetAckState.class),
+
         KEEP_MASTER(45, KeepMaster.class),
-        DECLARE_CLUSTER(46, DeclareCluster.class);
+        DECLARE_CLUSTER(46, DeclareCluster.class),
+        SET_ROLE_STATE(47, SetRoleState.class),
+        REJOIN(48, Rejoin.class),
+        DECLARE_STOPPED(49, DeclareStopped.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -161,9 +164,9 @@ public sealed interface Command {
 
     /**
      * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
-     * blanks the keys, unless its timeline announces a hook, whose veto must change nothing: then {@link BlankMaster} follows.
+     * blanks the keys, unless it needs the pre-failover hook, whose veto must change nothing: then {@link BlankMaster} follows.
      * An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
-     * the maintenance of either server.
+     * the maintenance of either server, and unless a semi-sync cluster is protected.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
@@ -174,9 +177,14 @@ public sealed interface Command {
      * Names the only server that may be made writable, and publishes it. Naming the old master aborts the reparent.
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code DEMOTING}
+     * @param roles the state for this master; changes nothing unless it has the current {@link RoleState#version}
+     * @param hasOldMasterReturned whether the old master is back read-only, and the candidate has everything that it has. Then an
+     *     automatic failover needs no protection, and ignores the cooldown, as if it kept the old master
      * @param steps for the timeline
      */
-    record PromoteMaster(long reparent, SetMaster command, List<Step> steps) implements Command {
+    record PromoteMaster(
+            long reparent, SetMaster command, RoleState roles, boolean hasOldMasterReturned, List<Step> steps)
+            implements Command {
         public PromoteMaster {
             steps = List.copyOf(steps);
         }
@@ -187,20 +195,11 @@ public sealed interface Command {
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is running
      * @param phase entered if it directly follows the current one; only {@link PromoteMaster} ends {@code DEMOTING}
-     * @param fenced replaced masters that the leader has seen read-only; see {@link Reparent#unfenced}
-     * @param errantServers for the phase {@code DONE}
      */
     record AdvanceReparent(
-            String alias,
-            long reparent,
-            Reparent.Phase phase,
-            List<HostPort> fenced,
-            List<HostPort> errantServers,
-            List<Step> steps)
+            String alias, long reparent, Reparent.Phase phase, Reparent.Progress progress, List<Step> steps)
             implements Command {
         public AdvanceReparent {
-            fenced = Monitoring.sorted(fenced);
-            errantServers = Monitoring.sorted(errantServers);
             steps = List.copyOf(steps);
         }
     }
@@ -219,11 +218,22 @@ public sealed interface Command {
     }
 
     /**
-     * Replaces the {@link AckState} of a monitored cluster.
+     * Replaces the {@link RoleState} of a monitored cluster, and increments its version.
      *
      * @param revision revision of the cluster that this is based on; with another one, nothing changes
+     * @param state changes nothing unless it has the current {@link RoleState#version}
      */
-    record SetAckState(String alias, long revision, AckState state) implements Command {}
+    record SetRoleState(String alias, long revision, RoleState state) implements Command {}
+
+    /**
+     * Asks the leader to repoint a monitored server to the master, and to start its replication.
+     *
+     * @param master the command is rejected if another server is the master, or it is being demoted
+     */
+    record Rejoin(String alias, HostPort server, HostPort master) implements Command {}
+
+    /** Records the operator's word that a member of the semi-sync set is stopped, so that it may leave. Changes nothing for another server. */
+    record DeclareStopped(String alias, HostPort server) implements Command {}
 
     /**
      * Records an operator's acknowledgement for a monitored cluster.
@@ -232,9 +242,6 @@ public sealed interface Command {
      *     cooldown instead
      */
     record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
-
-    /** Suspends automatic failover, if it is on; see {@link FailoverPolicy.Mode#SUSPENDED}. */
-    record SuspendFailover(String alias) implements Command {}
 
     /**
      * Begins or ends a pause of automatic failover, or the maintenance of a server.

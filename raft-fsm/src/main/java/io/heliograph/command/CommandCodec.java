@@ -13,6 +13,7 @@ import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeclareCluster;
+import io.heliograph.command.Command.DeclareStopped;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.KeepMaster;
@@ -22,15 +23,15 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.Rejoin;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
-import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.kv.Revision;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -115,14 +116,15 @@ public final class CommandCodec {
             case PROMOTE_MASTER -> {
                 out.writeLong(((PromoteMaster) command).reparent());
                 writeSetMaster(out, ((PromoteMaster) command).command());
+                BinaryFormat.writeRoleState(out, ((PromoteMaster) command).roles());
+                out.writeBoolean(((PromoteMaster) command).hasOldMasterReturned());
                 BinaryFormat.writeSteps(out, ((PromoteMaster) command).steps());
             }
             case ADVANCE_REPARENT -> {
                 BinaryFormat.writeString(out, ((AdvanceReparent) command).alias());
                 out.writeLong(((AdvanceReparent) command).reparent());
                 out.writeByte(((AdvanceReparent) command).phase().wireId());
-                BinaryFormat.writeHostPorts(out, ((AdvanceReparent) command).fenced());
-                BinaryFormat.writeHostPorts(out, ((AdvanceReparent) command).errantServers());
+                BinaryFormat.writeProgress(out, ((AdvanceReparent) command).progress());
                 BinaryFormat.writeSteps(out, ((AdvanceReparent) command).steps());
             }
             case ABORT_REPARENT -> {
@@ -135,17 +137,25 @@ public final class CommandCodec {
                 }
                 out.writeLong(((AbortReparent) command).decidedAt());
             }
-            case SET_ACK_STATE -> {
-                BinaryFormat.writeString(out, ((SetAckState) command).alias());
-                out.writeLong(((SetAckState) command).revision());
-                BinaryFormat.writeAckState(out, ((SetAckState) command).state());
+            case SET_ROLE_STATE -> {
+                BinaryFormat.writeString(out, ((SetRoleState) command).alias());
+                out.writeLong(((SetRoleState) command).revision());
+                BinaryFormat.writeRoleState(out, ((SetRoleState) command).state());
             }
             case ACKNOWLEDGE -> {
                 BinaryFormat.writeString(out, ((Acknowledge) command).alias());
                 BinaryFormat.writeOptionalHostPort(out, ((Acknowledge) command).server());
             }
             case DECLARE_CLUSTER -> BinaryFormat.writeString(out, ((DeclareCluster) command).alias());
-            case SUSPEND_FAILOVER -> BinaryFormat.writeString(out, ((SuspendFailover) command).alias());
+            case REJOIN -> {
+                BinaryFormat.writeString(out, ((Rejoin) command).alias());
+                BinaryFormat.writeHostPort(out, ((Rejoin) command).server());
+                BinaryFormat.writeHostPort(out, ((Rejoin) command).master());
+            }
+            case DECLARE_STOPPED -> {
+                BinaryFormat.writeString(out, ((DeclareStopped) command).alias());
+                BinaryFormat.writeHostPort(out, ((DeclareStopped) command).server());
+            }
             case PAUSE -> {
                 BinaryFormat.writeString(out, ((Pause) command).alias());
                 BinaryFormat.writeOptionalHostPort(out, ((Pause) command).server());
@@ -224,23 +234,29 @@ public final class CommandCodec {
             case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
             case BEGIN_REPARENT -> new BeginReparent(
                     BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
-            case PROMOTE_MASTER -> new PromoteMaster(in.readLong(), readSetMaster(in), BinaryFormat.readSteps(in));
+            case PROMOTE_MASTER -> new PromoteMaster(
+                    in.readLong(),
+                    readSetMaster(in),
+                    BinaryFormat.readRoleState(in),
+                    in.readBoolean(),
+                    BinaryFormat.readSteps(in));
             case ADVANCE_REPARENT -> new AdvanceReparent(
                     BinaryFormat.readString(in),
                     in.readLong(),
                     readPhase(in),
-                    BinaryFormat.readHostPorts(in),
-                    BinaryFormat.readHostPorts(in),
+                    BinaryFormat.readProgress(in),
                     BinaryFormat.readSteps(in));
             case ABORT_REPARENT -> new AbortReparent(
                     BinaryFormat.readString(in),
                     in.readBoolean() ? new AbortReparent.Expected(in.readLong(), readPhase(in)) : null,
                     in.readLong());
-            case SET_ACK_STATE -> new SetAckState(
-                    BinaryFormat.readString(in), in.readLong(), BinaryFormat.readAckState(in));
+            case SET_ROLE_STATE -> new SetRoleState(
+                    BinaryFormat.readString(in), in.readLong(), BinaryFormat.readRoleState(in));
             case ACKNOWLEDGE -> new Acknowledge(BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
             case DECLARE_CLUSTER -> new DeclareCluster(BinaryFormat.readString(in));
-            case SUSPEND_FAILOVER -> new SuspendFailover(BinaryFormat.readString(in));
+            case REJOIN -> new Rejoin(
+                    BinaryFormat.readString(in), BinaryFormat.readHostPort(in), BinaryFormat.readHostPort(in));
+            case DECLARE_STOPPED -> new DeclareStopped(BinaryFormat.readString(in), BinaryFormat.readHostPort(in));
             case PAUSE -> new Pause(
                     BinaryFormat.readString(in),
                     BinaryFormat.readOptionalHostPort(in),

@@ -6,23 +6,27 @@ import java.util.List;
 /**
  * Whether a cluster fails over automatically, and what such a failover may lose.
  *
- * @param semiSync the semi-sync settings that automatic failover relies on; {@link SemiSync#NONE} with asynchronous replication, and
- *     unless the mode is {@link Mode#AUTOMATIC}
+ * @param semiSync the semi-sync settings that the leader works towards: its servers may send ACKs, and {@link RoleState} says which of them
+ *     do. {@link SemiSync#NONE} with asynchronous replication, and unless the mode is {@link Mode#AUTOMATIC}
+ * @param isStrict whether commits keep waiting while too few replicas send ACKs; otherwise the master commits alone
  * @param maxDataLossMillis an automatic failover may lose the writes of this period before the master failed; 0 if semi-sync must
  *     prove that none is lost
  * @param noPromote servers that are never promoted; sorted
  */
 public record FailoverPolicy(
-        Mode mode, SemiSync semiSync, long maxDataLossMillis, List<HostPort> noPromote, Timing timing) {
+        Mode mode,
+        SemiSync semiSync,
+        boolean isStrict,
+        long maxDataLossMillis,
+        List<HostPort> noPromote,
+        Timing timing) {
 
     public static final FailoverPolicy NONE = manual(List.of());
 
     /** Who starts a failover, with its number in the log. */
     public enum Mode {
         MANUAL(1),
-        AUTOMATIC(2),
-        /** As {@link #MANUAL}, but set by the leader, because the master's commits no longer waited for semi-sync ACKs. */
-        SUSPENDED(3);
+        AUTOMATIC(2);
 
         private final int wireId;
 
@@ -50,37 +54,37 @@ public record FailoverPolicy(
     }
 
     public static FailoverPolicy manual(List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, 0, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with semi-synchronous replication. */
     public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, 0, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with asynchronous replication. */
     public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, maxDataLossMillis, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, noPromote, Timing.DEFAULT);
     }
 
     public boolean isAutomatic() {
         return mode == Mode.AUTOMATIC;
     }
 
-    public boolean isSuspended() {
-        return mode == Mode.SUSPENDED;
-    }
-
-    /** Whether the operator has turned automatic failover on; it may be suspended. */
-    public boolean isEnabled() {
-        return mode != Mode.MANUAL;
-    }
-
-    public FailoverPolicy suspended() {
-        return new FailoverPolicy(Mode.SUSPENDED, SemiSync.NONE, maxDataLossMillis, noPromote, timing);
+    /** Whether automatic failover is on, and relies on semi-sync ACKs. */
+    public boolean isLossless() {
+        return semiSync.requiredAcks() > 0;
     }
 
     public FailoverPolicy withTiming(Timing next) {
-        return new FailoverPolicy(mode, semiSync, maxDataLossMillis, noPromote, next);
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, noPromote, next);
+    }
+
+    public FailoverPolicy withStrict(boolean next) {
+        return new FailoverPolicy(mode, semiSync, next, maxDataLossMillis, noPromote, timing);
+    }
+
+    public FailoverPolicy withSemiSync(SemiSync next) {
+        return new FailoverPolicy(mode, next, isStrict, maxDataLossMillis, noPromote, timing);
     }
 }

@@ -20,7 +20,7 @@ public record Monitoring(
         Placement placement,
         List<HostPort> eligible,
         List<KnownServer> known,
-        AckState acks) {
+        RoleState roles) {
 
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
@@ -57,7 +57,7 @@ public record Monitoring(
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible, List<KnownServer> known) {
-        this(kind, servers, Placement.NONE, eligible, known, AckState.NONE);
+        this(kind, servers, Placement.NONE, eligible, known, RoleState.NONE);
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible) {
@@ -73,10 +73,10 @@ public record Monitoring(
     }
 
     public Monitoring withKnown(List<HostPort> nextEligible, List<KnownServer> nextKnown) {
-        return new Monitoring(kind, servers, placement, nextEligible, nextKnown, acks);
+        return new Monitoring(kind, servers, placement, nextEligible, nextKnown, roles);
     }
 
-    public Monitoring withAcks(AckState next) {
+    public Monitoring withRoles(RoleState next) {
         return new Monitoring(kind, servers, placement, eligible, known, next);
     }
 

@@ -3,7 +3,6 @@ package io.heliograph.command;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -19,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  *     abort before the promotion
  * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return writable, and servers
  *     may still replicate from them
- * @param unfenced masters that this or an earlier failover has replaced, and that no leader has seen read-only since; each with the {@link
- *     KnownServer#run} of the process that was replaced
- * @param errantServers servers that could not rejoin, because they have errant transactions; empty until {@link Phase#DONE}
  * @param reason for the history; after a rollback, its cause
  * @param by the caller; may be empty
  * @param timeline oldest first; at most {@value #MAX_STEPS} steps
@@ -33,9 +29,8 @@ public record Reparent(
         HostPort to,
         Phase phase,
         List<HostPort> earlierMasters,
-        Map<HostPort, String> unfenced,
         Baseline baseline,
-        List<HostPort> errantServers,
+        Progress progress,
         String reason,
         String by,
         List<Step> timeline) {
@@ -79,7 +74,7 @@ public record Reparent(
         PROMOTING(2),
         /** The promotion is finished, and is never repeated. The other servers become replicas of the new master. */
         REPOINTING(4),
-        /** Every server has been repointed or has errant transactions, or the operator has aborted the reparent. */
+        /** The reachable servers have been repointed, or the operator has aborted the reparent. {@link RoleState} has what remains to do. */
         DONE(3);
 
         private final int wireId;
@@ -99,7 +94,8 @@ public record Reparent(
      * @param semiSync the semi-sync settings of the old master, which the new one inherits
      * @param isAsynchronous whether commits can complete without ACKs despite these settings, for example after a short timeout
      * @param witnesses for a manual failover, the servers that were reachable: each must report its GTID set before a promotion
-     * @param stoppedReplicas replicas that the operator had stopped; they are repointed, but stay stopped
+     * @param runningReceivers replicas whose receiver is to run afterwards; one that the operator had stopped stays stopped
+     * @param runningAppliers the same for the applier
      * @param minimumGtids for an automatic failover with asynchronous replication, the GTID set that a candidate needs to stay within the
      *     maximum data loss; otherwise empty
      */
@@ -107,24 +103,63 @@ public record Reparent(
             SemiSync semiSync,
             boolean isAsynchronous,
             List<HostPort> witnesses,
-            List<HostPort> stoppedReplicas,
+            List<HostPort> runningReceivers,
+            List<HostPort> runningAppliers,
             String minimumGtids) {
 
-        public static final Baseline NONE = new Baseline(SemiSync.NONE, false, List.of(), List.of(), "");
+        public static final Baseline NONE = new Baseline(SemiSync.NONE, false, List.of(), List.of(), List.of(), "");
 
         public Baseline {
             witnesses = Monitoring.sorted(witnesses);
-            stoppedReplicas = Monitoring.sorted(stoppedReplicas);
+            runningReceivers = Monitoring.sorted(runningReceivers);
+            runningAppliers = Monitoring.sorted(runningAppliers);
         }
     }
+
+    /**
+     * The facts that a later leader, or another node, needs. The timeline tells the operator of them, but can drop steps.
+     *
+     * @param needsPreFailover whether the failover relies on the fencing of that hook, so that a leader without it must not continue
+     * @param postPromoteFailure null until that hook has ended; empty if it succeeded; otherwise one line for the operator
+     * @param waitingFor null while the reparent makes progress
+     */
+    public record Progress(
+            boolean needsPreFailover,
+            boolean hasPreFailoverSucceeded,
+            @Nullable String postPromoteFailure,
+            @Nullable Wait waitingFor) {
+
+        public static final Progress NONE = new Progress(false, false, null, null);
+
+        /** For a failover that a pre-failover hook may veto. */
+        public static final Progress NEEDS_PRE_FAILOVER = new Progress(true, false, null, null);
+
+        /** Adds what the leader has learned since. No fact about a hook is ever withdrawn. */
+        Progress with(Progress later) {
+            return new Progress(
+                    needsPreFailover || later.needsPreFailover,
+                    hasPreFailoverSucceeded || later.hasPreFailoverSucceeded,
+                    postPromoteFailure == null ? later.postPromoteFailure : postPromoteFailure,
+                    later.waitingFor);
+        }
+    }
+
+    /**
+     * What a reparent waits for.
+     *
+     * @param name the name of the blocker in the API, such as {@code hook-veto}
+     * @param server null for the cluster
+     * @param command a complete command that ends the wait; may be empty
+     */
+    public record Wait(String name, @Nullable HostPort server, String message, String command) {}
 
     /**
      * @throws IllegalArgumentException if the reason is too long
      */
     public Reparent {
-        errantServers = Monitoring.sorted(errantServers);
+
         earlierMasters = List.copyOf(earlierMasters);
-        unfenced = Map.copyOf(unfenced);
+
         timeline = List.copyOf(timeline);
         if (reason.length() > Command.MAX_REASON) {
             throw new IllegalArgumentException("a reason has at most " + Command.MAX_REASON + " characters");
@@ -134,7 +169,7 @@ public record Reparent(
     /** A reparent for {@link Command.BeginReparent}. */
     public static Reparent of(Kind kind, HostPort from, HostPort to, Baseline baseline, String reason) {
         return new Reparent(
-                0, kind, from, to, Phase.DEMOTING, List.of(), Map.of(), baseline, List.of(), reason, "", List.of());
+                0, kind, from, to, Phase.DEMOTING, List.of(), baseline, Progress.NONE, reason, "", List.of());
     }
 
     public boolean isFailover() {
@@ -146,24 +181,13 @@ public record Reparent(
         return baseline.isAsynchronous() ? SemiSync.NONE : baseline.semiSync();
     }
 
-    /** Returns the {@link #earlierMasters} of a reparent that would begin now. */
-    public List<HostPort> unfinishedMasters() {
-        return phase == Phase.DONE
-                ? List.of()
-                : Stream.concat(Stream.of(from), earlierMasters.stream())
-                        .filter(server -> !server.equals(phase == Phase.DEMOTING ? from : to))
-                        .distinct()
-                        .limit(Monitoring.MAX_SERVERS)
-                        .toList();
-    }
-
     /**
      * Returns this reparent as the command at {@code index} records it.
      *
      * @param last the previous reparent; null for none
+     * @param unfinished the {@link #earlierMasters}
      */
-    public Reparent begun(long index, String caller, @Nullable Reparent last) {
-        List<HostPort> unfinished = last == null ? List.of() : last.unfinishedMasters();
+    public Reparent begun(long index, String caller, @Nullable Reparent last, List<HostPort> unfinished) {
         // a failover that replaces a blocked one continues its outage
         List<Step> outage = last == null || last.phase != Phase.DEMOTING
                 ? List.of()
@@ -171,35 +195,12 @@ public record Reparent(
                         .filter(step -> step.type() == Step.Type.WRITES_STOPPED)
                         .limit(1)
                         .toList();
-        Map<HostPort, String> inherited = new HashMap<>(last == null ? Map.of() : last.unfenced);
-        inherited.keySet().retainAll(unfinished);
-        return new Reparent(
-                        index,
-                        kind,
-                        from,
-                        to,
-                        phase,
-                        unfinished,
-                        inherited,
-                        baseline,
-                        errantServers,
-                        reason,
-                        caller,
-                        outage)
+        return new Reparent(index, kind, from, to, phase, unfinished, baseline, progress, reason, caller, outage)
                 .with(timeline);
     }
 
-    /**
-     * Enters {@link Phase#PROMOTING}.
-     *
-     * @param oldRun the {@link KnownServer#run} of the old master; empty if unknown
-     */
-    public Reparent promoting(HostPort master, String why, String oldRun) {
-        Map<HostPort, String> next = new HashMap<>(unfenced);
-        if (isFailover()) {
-            next.put(from, oldRun);
-        }
-        next.remove(master);
+    /** Enters {@link Phase#PROMOTING}. */
+    public Reparent promoting(HostPort master, String why) {
         return new Reparent(
                 id,
                 kind,
@@ -207,24 +208,34 @@ public record Reparent(
                 master,
                 Phase.PROMOTING,
                 earlierMasters,
-                next,
                 baseline,
-                errantServers,
+                progress.with(Progress.NONE),
                 why,
                 by,
                 timeline);
     }
 
-    /** Removes servers from {@link #unfenced}. */
-    public Reparent withFenced(List<HostPort> servers) {
-        Map<HostPort, String> next = new HashMap<>(unfenced);
-        servers.forEach(next::remove);
+    public Reparent in(Phase next) {
         return new Reparent(
-                id, kind, from, to, phase, earlierMasters, next, baseline, errantServers, reason, by, timeline);
+                id, kind, from, to, next, earlierMasters, baseline, progress.with(Progress.NONE), reason, by, timeline);
     }
 
-    public Reparent in(Phase next, List<HostPort> errant) {
-        return new Reparent(id, kind, from, to, next, earlierMasters, unfenced, baseline, errant, reason, by, timeline);
+    /** Adds facts, and replaces what it waits for. */
+    public Reparent with(Progress later) {
+        return new Reparent(
+                id, kind, from, to, phase, earlierMasters, baseline, progress.with(later), reason, by, timeline);
+    }
+
+    /** Replaces the {@link Baseline#semiSync}. */
+    public Reparent with(SemiSync semiSync) {
+        Baseline next = new Baseline(
+                semiSync,
+                baseline.isAsynchronous,
+                baseline.witnesses,
+                baseline.runningReceivers,
+                baseline.runningAppliers,
+                baseline.minimumGtids);
+        return new Reparent(id, kind, from, to, phase, earlierMasters, next, progress, reason, by, timeline);
     }
 
     /** Appends to the timeline. Skips a step that it has, because a command whose outcome is unknown is repeated. */
@@ -246,7 +257,6 @@ public record Reparent(
                     .findFirst()
                     .orElseThrow());
         }
-        return new Reparent(
-                id, kind, from, to, phase, earlierMasters, unfenced, baseline, errantServers, reason, by, all);
+        return new Reparent(id, kind, from, to, phase, earlierMasters, baseline, progress, reason, by, all);
     }
 }

@@ -26,7 +26,7 @@ public record Step(long time, Type type, String text) {
         /** The master accepts writes. */
         PROMOTED(8),
         REPOINTED(9),
-        /** The text ends with the command that resolves the blocker, if there is one. */
+        /** The reparent has had to wait. Only {@link Reparent.Progress#waitingFor} says whether it still does. */
         BLOCKED(10),
         ABORTED(11),
         COMPLETED(12);

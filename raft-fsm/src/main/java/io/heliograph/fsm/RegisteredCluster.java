@@ -1,17 +1,19 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,32 +60,54 @@ public record RegisteredCluster(
         return reparentOrNull != null && reparentOrNull.phase() == Reparent.Phase.DEMOTING;
     }
 
-    /** Whether a switchover or failover is running; it ends when all servers have been repointed. */
+    /** Whether a switchover or failover is running; it ends when the reachable servers have been repointed. */
     public boolean isReparenting() {
         return reparentOrNull != null && reparentOrNull.phase() != Reparent.Phase.DONE;
     }
 
-    /** Whether the leader manages its servers: a reparent is running, automatic failover is on or suspended, or a replica is restarted for it. */
+    /** Whether a reparent has yet to make its master writable. */
+    public boolean isChangingMaster() {
+        return isReparenting() && Objects.requireNonNull(reparentOrNull).phase() != Reparent.Phase.REPOINTING;
+    }
+
+    /** Whether the leader manages its servers: automatic failover is on, a reparent is running, or work is pending. */
     public boolean needsReconciling() {
-        return isReparenting() || policy.isEnabled() || !acks().restarting().isEmpty();
+        return isReparenting() || policy.isAutomatic() || roles().hasPendingWork();
     }
 
-    /** Returns the semi-sync settings that the leader maintains on the servers, without the replicas that are excluded for maintenance. */
+    /** Returns the policy's semi-sync settings for the master and the current semi-sync set; {@link SemiSync#NONE} unless it is lossless. */
     public SemiSync semiSync() {
-        SemiSync all = policy.isSuspended() && reparentOrNull != null ? reparentOrNull.semiSync() : policy.semiSync();
-        List<HostPort> excluded = acks().excluded();
-        return excluded.isEmpty()
-                ? all
+        SemiSync wanted = policy.semiSync();
+        return !policy.isLossless()
+                ? SemiSync.NONE
                 : new SemiSync(
-                        all.servers().stream()
-                                .filter(server -> !excluded.contains(server))
+                        Stream.concat(Stream.of(master.address()), roles().members().stream())
                                 .toList(),
-                        all.requiredAcks(),
-                        all.timeoutMillis());
+                        wanted.requiredAcks(),
+                        wanted.timeoutMillis());
     }
 
-    public AckState acks() {
-        return monitoringOrNull == null ? AckState.NONE : monitoringOrNull.acks();
+    public RoleState roles() {
+        return monitoringOrNull == null ? RoleState.NONE : monitoringOrNull.roles();
+    }
+
+    /** Returns the {@link Reparent#earlierMasters} of a reparent that would begin now: those that have yet to rejoin. */
+    public List<HostPort> unfinishedMasters() {
+        return reparentOrNull == null
+                ? List.of()
+                : Stream.concat(Stream.of(reparentOrNull.from()), reparentOrNull.earlierMasters().stream())
+                        .filter(server ->
+                                !server.equals(master.address()) && roles().has(server, RoleState.Flag.REJOIN))
+                        .distinct()
+                        .toList();
+    }
+
+    /** Returns a copy whose {@link RoleState} has the next version; this cluster if it is not monitored. */
+    public RegisteredCluster withRoles(RoleState next) {
+        return monitoringOrNull == null
+                ? this
+                : withMonitoring(monitoringOrNull.withRoles(
+                        new RoleState(roles().version() + 1, next.protection(), next.servers())));
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.AccessToken;
-import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent;
@@ -16,6 +15,7 @@ import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeclareCluster;
+import io.heliograph.command.Command.DeclareStopped;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.KeepMaster;
@@ -25,15 +25,15 @@ import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
+import io.heliograph.command.Command.Rejoin;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
-import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
@@ -42,6 +42,8 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.command.UndecodableCommandException;
 import io.heliograph.fsm.CommandResult.Done;
@@ -62,6 +64,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,7 +97,8 @@ public final class StateMachine {
             Command.Type.REMOVE_CLUSTER,
             Command.Type.DELETE_CLUSTER,
             Command.Type.PAUSE,
-            Command.Type.SUSPEND_FAILOVER,
+            Command.Type.REJOIN,
+            Command.Type.DECLARE_STOPPED,
             Command.Type.ACKNOWLEDGE);
 
     private final int highestLevel;
@@ -187,9 +191,10 @@ public final class StateMachine {
             case PROMOTE_MASTER -> promoteMaster(now, index, (PromoteMaster) command);
             case ADVANCE_REPARENT -> advanceReparent(now, (AdvanceReparent) command);
             case ABORT_REPARENT -> abortReparent(now, (AbortReparent) command, by);
-            case SET_ACK_STATE -> setAckState(now, (SetAckState) command);
+            case SET_ROLE_STATE -> setRoleState(now, (SetRoleState) command);
             case ACKNOWLEDGE -> acknowledge(now, (Acknowledge) command);
-            case SUSPEND_FAILOVER -> update(now, ((SuspendFailover) command).alias(), StateMachine::suspend);
+            case REJOIN -> rejoin(now, (Rejoin) command);
+            case DECLARE_STOPPED -> declareStopped(now, (DeclareStopped) command);
             case PAUSE -> pause(now, (Pause) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> remove(
@@ -341,7 +346,9 @@ public final class StateMachine {
         }
         RegisteredCluster configured = next == null
                 ? cluster.withMonitoring(null)
-                : cluster.withMonitoring(monitoring(cluster, next)).withPolicy(next.policy());
+                : cluster.withMonitoring(monitoring(cluster, next))
+                        .withPolicy(next.policy())
+                        .withRoles(roles(cluster, next));
         now.clusters().put(configured);
         // without monitoring, nothing else would refill blank keys
         return next == null && now.isBlank(configured)
@@ -353,8 +360,7 @@ public final class StateMachine {
     private static Monitoring monitoring(RegisteredCluster cluster, ClusterSettings settings) {
         Optional<Monitoring> before = cluster.monitoring().filter(each -> each.kind() == settings.kind());
         List<HostPort> servers = settings.servers();
-        Map<HostPort, String> verifiedRuns = new HashMap<>(cluster.acks().verifiedRuns());
-        verifiedRuns.keySet().retainAll(servers);
+
         return new Monitoring(
                 settings.kind(),
                 servers,
@@ -367,15 +373,23 @@ public final class StateMachine {
                         .flatMap(each -> each.known().stream())
                         .filter(each -> servers.contains(each.server()))
                         .toList(),
-                // with other semi-sync replicas, none is excluded until the leader has established that again
-                new AckState(
-                        verifiedRuns,
-                        settings.policy().semiSync().equals(cluster.policy().semiSync())
-                                ? cluster.acks().excluded()
-                                : List.of(),
-                        cluster.acks().restarting().stream()
-                                .filter(servers::contains)
-                                .toList()));
+                cluster.roles());
+    }
+
+    /** When lossless automatic failover is turned on, any of its replicas may already send ACKs. */
+    private static RoleState roles(RegisteredCluster cluster, ClusterSettings next) {
+        RoleState roles = cluster.roles().retaining(next.servers());
+        FailoverPolicy policy = next.policy();
+        if (policy.semiSync().requiredAcks() != cluster.policy().semiSync().requiredAcks()) {
+            return roles.withUnverifiedMembers(semiSyncReplicas(policy, cluster));
+        }
+        return roles;
+    }
+
+    private static List<HostPort> semiSyncReplicas(FailoverPolicy policy, RegisteredCluster cluster) {
+        return policy.semiSync().servers().stream()
+                .filter(server -> !server.equals(cluster.master().address()))
+                .toList();
     }
 
     private static Refused concurrentChange(String alias) {
@@ -469,39 +483,53 @@ public final class StateMachine {
                     case AUTOMATIC_FAILOVER -> known.get().policy().isAutomatic()
                             && !known.get().isDemoting()
                             && now.pausedUntil(known.get()) <= command.decidedAt()
-                            && !isRestricted(known.get(), reparent, command.decidedAt());
+                            && !isRestricted(known.get(), reparent, false, command.decidedAt());
                 };
         if (!isAllowed) {
             return concurrentChange(command.alias());
         }
         Step started = new Step(command.decidedAt(), Step.Type.STARTED, reparent.reason());
-        RegisteredCluster cluster = known.get()
-                .withReparent(
-                        reparent.begun(index, by, known.get().reparentOrNull()).with(List.of(started)));
+        RegisteredCluster cluster = begin(known.get(), reparent.with(List.of(started)), index, by);
         now.clusters().put(cluster);
-        boolean mayBeVetoed = reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.HOOK);
-        return reparent.isFailover() && !mayBeVetoed
+        return reparent.isFailover() && !reparent.progress().needsPreFailover()
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
+    }
+
+    /** The new version voids every decision of the reconciler that is not committed yet, such as to let the master commit alone. */
+    private static RegisteredCluster begin(RegisteredCluster cluster, Reparent reparent, long index, String by) {
+        RoleState roles = cluster.roles();
+        for (HostPort server : reparent.baseline().runningReceivers()) {
+            roles = roles.with(server, Flag.START_RECEIVER);
+        }
+        for (HostPort server : reparent.baseline().runningAppliers()) {
+            roles = roles.with(server, Flag.START_APPLIER);
+        }
+        // the semi-sync set can have changed since the proposer read it
+        Reparent current = cluster.policy().isLossless() ? reparent.with(cluster.semiSync()) : reparent;
+        return cluster.withRoles(
+                        roles.retaining(cluster.monitoring().orElseThrow().servers()))
+                .withReparent(current.begun(index, by, cluster.reparentOrNull(), cluster.unfinishedMasters()));
     }
 
     private CommandResult promoteMaster(ReplicatedState now, long index, PromoteMaster command) {
         SetMaster set = command.command();
         RegisteredCluster cluster = running(now, set.alias())
                 .filter(each -> each.isDemoting() && reparentOf(each).id() == command.reparent())
+                .filter(each -> each.roles().version() == command.roles().version())
                 .orElse(null);
         if (cluster == null) {
             return withoutKeys(false);
         }
         Reparent next = reparentOf(cluster)
-                .promoting(set.master().address(), set.reason(), runOfMaster(cluster))
+                .promoting(set.master().address(), set.reason())
                 .with(command.steps());
         if (next.to().equals(cluster.master().address()) && !now.isBlank(cluster)) {
-            now.clusters().put(cluster.withReparent(next));
+            now.clusters().put(cluster.withReparent(next).withRoles(command.roles()));
             return new Done(cluster.revision(), true, List.of());
         }
         if (next.kind() == Reparent.Kind.AUTOMATIC_FAILOVER && !next.to().equals(next.from())) {
-            if (isRestricted(cluster, next, set.decidedAt())) {
+            if (isRestricted(cluster, next, command.hasOldMasterReturned(), set.decidedAt())) {
                 return concurrentChange(set.alias());
             }
             cluster = startCooldown(
@@ -518,38 +546,39 @@ public final class StateMachine {
                 next.by());
         // keep the identities: the old master can return after weeks, or another server at its address
         Monitoring monitoring = cluster.monitoring().orElseThrow();
-        if (!next.to().equals(next.from())) {
-            List<KnownServer> both = monitoring.known().stream()
-                    .filter(each ->
-                            each.server().equals(next.from()) || each.server().equals(next.to()))
-                    .toList();
-            now.clusters()
-                    .put(now.clusters()
-                            .get(set.alias())
-                            .orElseThrow()
-                            .withMonitoring(monitoring.withKnown(List.of(next.from()), both)));
-        }
+        List<HostPort> replaced = Stream.concat(Stream.of(next.from()), command.roles().all(Flag.REPLACED).stream())
+                .toList();
+        List<KnownServer> kept = monitoring.known().stream()
+                .filter(each ->
+                        replaced.contains(each.server()) || each.server().equals(next.to()))
+                .toList();
+        now.clusters()
+                .put(now.clusters()
+                        .get(set.alias())
+                        .orElseThrow()
+                        .withMonitoring(
+                                next.to().equals(next.from())
+                                        ? monitoring
+                                        : monitoring.withKnown(List.of(next.from()), kept))
+                        .withRoles(command.roles()));
         return done;
     }
 
-    /** With automatic failover and semi-sync, the leader records a restart of the master sooner than it records the identities of all servers. */
-    private static String runOfMaster(RegisteredCluster cluster) {
-        HostPort master = cluster.master().address();
-        return Optional.ofNullable(cluster.acks().verifiedRuns().get(master))
-                .filter(run -> cluster.policy().semiSync().requiredAcks() > 0)
-                .or(() -> cluster.monitoring().orElseThrow().known().stream()
-                        .filter(each -> each.server().equals(master))
-                        .map(KnownServer::run)
-                        .findFirst())
-                .orElse("");
-    }
-
-    /** Whether cooldown or maintenance forbids an automatic failover. Neither forbids making the same master writable again. */
-    private static boolean isRestricted(RegisteredCluster cluster, Reparent reparent, long time) {
+    /**
+     * Whether the cluster's state forbids an automatic failover. Nothing forbids making the same master writable again.
+     *
+     * @param hasOldMasterReturned see {@link PromoteMaster}
+     */
+    private static boolean isRestricted(
+            RegisteredCluster cluster, Reparent reparent, boolean hasOldMasterReturned, long time) {
+        boolean isUnprotected =
+                (cluster.policy().isLossless() || reparent.semiSync().requiredAcks() > 0)
+                        && !cluster.roles().isProtected();
         return !reparent.to().equals(reparent.from())
-                && (cluster.restrictions().cooldownUntil() > time
-                        || cluster.isInMaintenance(reparent.from(), time)
-                        || cluster.isInMaintenance(reparent.to(), time));
+                && (cluster.isInMaintenance(reparent.from(), time)
+                        || cluster.isInMaintenance(reparent.to(), time)
+                        || (!hasOldMasterReturned
+                                && (isUnprotected || cluster.restrictions().cooldownUntil() > time)));
     }
 
     private static RegisteredCluster startCooldown(RegisteredCluster cluster, long time, long millis) {
@@ -561,14 +590,11 @@ public final class StateMachine {
         Optional<RegisteredCluster> known = running(now, command.alias())
                 .filter(cluster -> reparentOf(cluster).id() == command.reparent());
         known.ifPresent(cluster -> {
-            Reparent current = reparentOf(cluster).withFenced(command.fenced());
+            Reparent current = reparentOf(cluster).with(command.progress());
             boolean isNext = current.phase() == Reparent.Phase.PROMOTING
                     ? command.phase() == Reparent.Phase.REPOINTING
                     : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;
-            record(
-                    now,
-                    cluster,
-                    (isNext ? current.in(command.phase(), command.errantServers()) : current).with(command.steps()));
+            record(now, cluster, (isNext ? current.in(command.phase()) : current).with(command.steps()));
         });
         return withoutKeys(known.isPresent());
     }
@@ -590,7 +616,7 @@ public final class StateMachine {
         String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
         Reparent aborted = current.with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
         if (cluster.isDemoting()) {
-            aborted = aborted.promoting(aborted.from(), reason, "");
+            aborted = aborted.promoting(aborted.from(), reason);
         }
         boolean rollsBack = cluster.isDemoting() && !aborted.isFailover();
         boolean wouldRestart =
@@ -598,10 +624,14 @@ public final class StateMachine {
         // a short cooldown would start the aborted failover again while the operator repairs the cluster
         long cooldown =
                 Math.max(cluster.policy().timing().cooldownMillis(), FailoverPolicy.Timing.DEFAULT.cooldownMillis());
+        RegisteredCluster next = cluster.withRoles(
+                rollsBack
+                        ? cluster.roles().with(aborted.from(), Flag.ENABLE_EVENTS)
+                        : cluster.roles().withoutRepointing());
         record(
                 now,
-                wouldRestart ? startCooldown(cluster, command.decidedAt(), cooldown) : cluster,
-                rollsBack ? aborted : aborted.in(Reparent.Phase.DONE, List.of()));
+                wouldRestart ? startCooldown(next, command.decidedAt(), cooldown) : next,
+                rollsBack ? aborted : aborted.in(Reparent.Phase.DONE));
         return withoutKeys(true);
     }
 
@@ -618,11 +648,45 @@ public final class StateMachine {
         return Objects.requireNonNull(cluster.reparentOrNull());
     }
 
-    private static CommandResult setAckState(ReplicatedState now, SetAckState command) {
-        Optional<RegisteredCluster> known = stillCurrent(now, command.alias(), command.revision());
-        known.ifPresent(cluster -> now.clusters()
-                .put(cluster.withMonitoring(cluster.monitoring().orElseThrow().withAcks(command.state()))));
+    private static CommandResult setRoleState(ReplicatedState now, SetRoleState command) {
+        Optional<RegisteredCluster> known = now.clusters()
+                .get(command.alias())
+                .filter(cluster -> cluster.monitoring().isPresent()
+                        && cluster.revision().value() == command.revision()
+                        && cluster.roles().version() == command.state().version());
+        known.ifPresent(cluster -> now.clusters().put(cluster.withRoles(command.state())));
         return withoutKeys(known.isPresent());
+    }
+
+    private static CommandResult rejoin(ReplicatedState now, Rejoin command) {
+        HostPort server = command.server();
+        boolean isOutdated = now.clusters()
+                .get(command.alias())
+                .filter(cluster -> cluster.isDemoting()
+                        || !cluster.master().address().equals(command.master())
+                        || server.equals(command.master())
+                        || cluster.monitoring()
+                                .filter(each -> !each.servers().contains(server))
+                                .isPresent())
+                .isPresent();
+        return isOutdated
+                ? concurrentChange(command.alias())
+                : update(
+                        now,
+                        command.alias(),
+                        cluster -> cluster.withRoles(cluster.roles()
+                                .without(server, Flag.ERRANT)
+                                .with(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)));
+    }
+
+    private static CommandResult declareStopped(ReplicatedState now, DeclareStopped command) {
+        return update(
+                now,
+                command.alias(),
+                cluster -> cluster.roles().has(command.server(), Flag.MEMBER)
+                                && !cluster.roles().has(command.server(), Flag.DECLARED_STOPPED)
+                        ? cluster.withRoles(cluster.roles().with(command.server(), Flag.DECLARED_STOPPED))
+                        : cluster);
     }
 
     private static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
@@ -636,12 +700,6 @@ public final class StateMachine {
                     .toList();
             return cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
         });
-    }
-
-    private static RegisteredCluster suspend(RegisteredCluster cluster) {
-        return cluster.policy().isAutomatic()
-                ? cluster.withPolicy(cluster.policy().suspended())
-                : cluster;
     }
 
     private static CommandResult pause(ReplicatedState now, Pause command) {
@@ -721,6 +779,14 @@ public final class StateMachine {
                 known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
                 reparent,
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
+        if (isChange) {
+            // a reparent replaces this by the state that its leader has computed
+            next = next.withRoles(next.roles()
+                    .withoutRepointing()
+                    .withMaster(
+                            known.orElseThrow().master().address(),
+                            command.master().address()));
+        }
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
         now.desired().inherited.compute(next.head(), (head, before) -> inherited);
@@ -1008,7 +1074,7 @@ public final class StateMachine {
      * Encodes the state for a new group, in a higher epoch. The write sets keep their revisions, so that they overwrite nothing that the old group
      * wrote after the snapshot. See also {@link ReplicatedState#isRestored} and {@link DesiredState#inherited(String)}.
      *
-     * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no {@link AckState},
+     * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no {@link RoleState},
      * and starts with automatic failover paused.
      *
      * @param group random number of the new group; not 0
@@ -1025,7 +1091,8 @@ public final class StateMachine {
         next.desired().snapshotEpoch = old.desired().keepsNewerMasters() ? old.desired().snapshotEpoch : old.epoch();
         for (RegisteredCluster each : old.clusters().all()) {
             Monitoring unverified = each.monitoring()
-                    .map(monitoring -> monitoring.withAcks(AckState.NONE))
+                    .map(monitoring -> monitoring.withRoles(
+                            RoleState.NONE.withUnverifiedMembers(semiSyncReplicas(each.policy(), each))))
                     .orElse(null);
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());
@@ -1035,7 +1102,7 @@ public final class StateMachine {
         next.setTokens(old.tokens());
         next.setNotified(old.notified());
         boolean hasAutomatic =
-                old.clusters().all().stream().anyMatch(each -> each.policy().isEnabled());
+                old.clusters().all().stream().anyMatch(each -> each.policy().isAutomatic());
         next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
         amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
         next.markRestored(); // again, because RaiseEpoch resets it

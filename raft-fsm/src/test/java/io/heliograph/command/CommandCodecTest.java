@@ -71,12 +71,13 @@ class CommandCodecTest {
                         "ADD_CLUSTER=32",
                         "CONFIGURE_CLUSTER=33",
                         "ACKNOWLEDGE=34",
-                        "SUSPEND_FAILOVER=35",
                         "ADVANCE_REPARENT=36",
                         "ABORT_REPARENT=37",
-                        "SET_ACK_STATE=38",
                         "KEEP_MASTER=45",
-                        "DECLARE_CLUSTER=46");
+                        "DECLARE_CLUSTER=46",
+                        "SET_ROLE_STATE=47",
+                        "REJOIN=48",
+                        "DECLARE_STOPPED=49");
     }
 
     static Stream<String> examples() {

@@ -23,13 +23,12 @@ import io.heliograph.command.Command.RaiseLevel;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
-import io.heliograph.command.Command.SetAckState;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
-import io.heliograph.command.Command.SuspendFailover;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -37,6 +36,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -64,17 +64,26 @@ final class Commands {
             IPV6.address(),
             Reparent.Phase.DEMOTING,
             List.of(IPV6.address()),
-            Map.of(IPV6.address(), "1700000000"),
             new Reparent.Baseline(
                     new SemiSync(List.of(IPV4.address(), IPV6.address()), 1, 86_400_000),
                     true,
                     List.of(IPV6.address()),
                     List.of(IPV4.address()),
+                    List.of(IPV4.address(), IPV6.address()),
                     "0-1:1-9"),
-            List.of(IPV6.address()),
+            new Reparent.Progress(true, false, "failed", new Reparent.Wait("hook-veto", IPV4.address(), "why", "run")),
             "db1 is off",
             "alice",
             List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
+
+    private static final RoleState ROLES = new RoleState(
+            9,
+            RoleState.Protection.COMMITTING_ALONE,
+            Map.of(
+                    IPV4.address(),
+                            new RoleState.Server(
+                                    "1700000000", Set.of(RoleState.Flag.values()), List.of(IPV6.address())),
+                    IPV6.address(), new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of())));
 
     private Commands() {}
 
@@ -102,7 +111,8 @@ final class Commands {
                         settings(servers, 5_000)));
         examples.put("command-acknowledge", new Acknowledge("orders", IPV6.address()));
         examples.put("command-declare-cluster", new Command.DeclareCluster("orders"));
-        examples.put("command-suspend-failover", new SuspendFailover("orders"));
+        examples.put("command-rejoin", new Command.Rejoin("orders", IPV6.address(), IPV4.address()));
+        examples.put("command-declare-stopped", new Command.DeclareStopped("orders", IPV6.address()));
         examples.put(
                 "command-set-known",
                 new SetKnown(
@@ -144,29 +154,18 @@ final class Commands {
                 new PromoteMaster(
                         7,
                         new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
+                        ROLES,
+                        true,
                         REPARENT.timeline()));
         examples.put(
                 "command-advance-reparent",
-                new AdvanceReparent(
-                        "orders",
-                        7,
-                        Reparent.Phase.DONE,
-                        List.of(IPV4.address()),
-                        List.of(IPV6.address()),
-                        REPARENT.timeline()));
+                new AdvanceReparent("orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline()));
         examples.put(
                 "command-abort-reparent",
                 new AbortReparent(
                         "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L));
-        examples.put(
-                "command-set-ack-state",
-                new SetAckState(
-                        "orders",
-                        7,
-                        new AckState(
-                                Map.of(IPV4.address(), "1700000000"),
-                                List.of(IPV6.address()),
-                                List.of(IPV4.address()))));
+        examples.put("command-set-role-state", new SetRoleState("orders", 7, ROLES));
+
         examples.put(
                 "command-pause",
                 new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
@@ -182,8 +181,9 @@ final class Commands {
                 Monitoring.Kind.MYSQL,
                 servers,
                 new FailoverPolicy(
-                        FailoverPolicy.Mode.values()[Math.floorMod(number, 3)],
+                        FailoverPolicy.Mode.values()[Math.floorMod(number + 1, 2)],
                         new SemiSync(servers, servers.size(), number),
+                        number % 2 == 0,
                         number,
                         servers,
                         new FailoverPolicy.Timing(number + 1, number + 2)),
@@ -228,13 +228,27 @@ final class Commands {
                         to,
                         phase,
                         servers,
-                        Map.of(to, text),
                         new Reparent.Baseline(
-                                new SemiSync(servers, servers.size(), number), number % 2 == 0, servers, servers, text),
-                        servers,
+                                new SemiSync(servers, servers.size(), number),
+                                number % 2 == 0,
+                                servers,
+                                servers,
+                                servers,
+                                text),
+                        number % 2 == 0
+                                ? Reparent.Progress.NONE
+                                : new Reparent.Progress(false, true, text, new Reparent.Wait(text, null, text, text)),
                         text,
                         text,
                         List.of(new Step(number, Step.Type.STARTED, text))));
+        Arbitrary<RoleState> roles = Combinators.combine(
+                        reparents,
+                        Arbitraries.of(RoleState.Protection.values()),
+                        Arbitraries.of(RoleState.Flag.values()).set())
+                .as((each, protection, flags) -> new RoleState(
+                        each.id(),
+                        protection,
+                        Map.of(each.from(), new RoleState.Server(each.reason(), flags, each.earlierMasters()))));
         return Map.of(
                 Pause.class,
                 Combinators.combine(
@@ -250,21 +264,23 @@ final class Commands {
                 Combinators.combine(names(), Arbitraries.longs(), reparents, Arbitraries.longs())
                         .as(BeginReparent::new),
                 PromoteMaster.class,
-                Combinators.combine(Arbitraries.longs(), setMasters(), reparents.map(Reparent::timeline))
+                Combinators.combine(
+                                Arbitraries.longs(),
+                                setMasters(),
+                                roles,
+                                Arbitraries.of(true, false),
+                                reparents.map(Reparent::timeline))
                         .as(PromoteMaster::new),
                 Command.DeclareCluster.class,
                 names().map(Command.DeclareCluster::new),
-                SuspendFailover.class,
-                names().map(SuspendFailover::new),
+                Command.Rejoin.class,
+                Combinators.combine(names(), addresses(), addresses()).as(Command.Rejoin::new),
+                Command.DeclareStopped.class,
+                Combinators.combine(names(), addresses()).as(Command.DeclareStopped::new),
                 AdvanceReparent.class,
                 Combinators.combine(names(), reparents)
-                        .as((alias, each) -> new AdvanceReparent(
-                                alias,
-                                each.id(),
-                                each.phase(),
-                                List.of(IPV4.address()),
-                                each.errantServers(),
-                                each.timeline())),
+                        .as((alias, each) ->
+                                new AdvanceReparent(alias, each.id(), each.phase(), each.progress(), each.timeline())),
                 AbortReparent.class,
                 Combinators.combine(
                                 names(),
@@ -273,15 +289,8 @@ final class Commands {
                                         .injectNull(0.5),
                                 Arbitraries.longs())
                         .as(AbortReparent::new),
-                SetAckState.class,
-                Combinators.combine(names(), reparents)
-                        .as((alias, each) -> new SetAckState(
-                                alias,
-                                each.id(),
-                                new AckState(
-                                        Map.of(each.from(), each.reason()),
-                                        each.errantServers(),
-                                        each.earlierMasters()))));
+                SetRoleState.class,
+                Combinators.combine(names(), Arbitraries.longs(), roles).as(SetRoleState::new));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMonitoring() {

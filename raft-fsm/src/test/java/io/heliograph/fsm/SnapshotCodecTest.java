@@ -69,6 +69,7 @@ class SnapshotCodecTest {
         FailoverPolicy policy = new FailoverPolicy(
                 FailoverPolicy.Mode.AUTOMATIC,
                 semiSync,
+                true,
                 5_000,
                 List.of(from),
                 new FailoverPolicy.Timing(30_000, 600_000));
@@ -81,7 +82,7 @@ class SnapshotCodecTest {
                 Reparent.Kind.MANUAL_FAILOVER,
                 from,
                 from,
-                new Reparent.Baseline(semiSync, true, List.of(replica), List.of(from), "0-1:1-9"),
+                new Reparent.Baseline(semiSync, true, List.of(replica), List.of(replica), List.of(from), "0-1:1-9"),
                 "db5 is off");
         m.done(new Command.BeginReparent("orders", revision(m), reparent, 8));
     }

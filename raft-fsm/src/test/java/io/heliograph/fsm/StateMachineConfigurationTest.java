@@ -2,7 +2,6 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
@@ -10,7 +9,6 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Which commands are reported as a change of configuration, and so make the node take a snapshot. */
@@ -52,7 +50,7 @@ class StateMachineConfigurationTest {
         expectReported(new Command.Pause("orders", DB2, 0, 1_000, ""));
         m.done(new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, ""))));
         expectReported(new Command.Acknowledge("orders", DB1));
-        expectReported(new Command.SuspendFailover("orders"));
+        expectReported(new Command.Rejoin("orders", DB2, DB1));
         expectReported(new Command.SetAlias("users", "people", Machine.PREFIX, 1_000));
         expectReported(Machine.remove("people"));
         expectReported(new Command.DeleteCluster("orders"));
@@ -85,7 +83,16 @@ class StateMachineConfigurationTest {
 
         for (Command routine : List.of(
                 new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, ""))),
-                new Command.SetAckState("orders", revision(), new AckState(Map.of(DB1, "run"), List.of(), List.of())),
+                new Command.SetRoleState(
+                        "orders",
+                        revision(),
+                        m.machine
+                                .state()
+                                .clusters()
+                                .get("orders")
+                                .orElseThrow()
+                                .roles()
+                                .withRun(DB1, "run")),
                 new Command.RecordNotified(1),
                 Machine.submit(Machine.aliased("orders", "db1:3306", "10.0.0.2")),
                 Machine.put("feature/x", "on"))) {

@@ -2,7 +2,6 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.AckState;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
@@ -17,6 +16,9 @@ import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Kind;
 import io.heliograph.command.Reparent.Phase;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -38,7 +40,7 @@ class StateMachineReparentTest {
     private static final HostPort DB1 = HostPort.parse("db1:3306");
     private static final HostPort DB2 = HostPort.parse("db2:3306");
 
-    private static final AckState ACKS = new AckState(Map.of(DB2, "run"), List.of(DB2), List.of());
+    private static final HostPort DB3 = HostPort.parse("db3:3306");
 
     private final Machine m = new Machine();
 
@@ -67,12 +69,16 @@ class StateMachineReparentTest {
     }
 
     private boolean promote(long reparent, String master) {
-        return m.done(new PromoteMaster(reparent, Machine.publish("orders", master), List.of()))
-                .changed();
+        return m.done(promotion(reparent, master, false)).changed();
+    }
+
+    private PromoteMaster promotion(long reparent, String master, boolean hasOldMasterReturned) {
+        RoleState roles = cluster().roles().with(cluster().master().address(), Flag.REJOIN);
+        return new PromoteMaster(reparent, Machine.publish("orders", master), roles, hasOldMasterReturned, List.of());
     }
 
     private void advance(Phase phase, Step... steps) {
-        m.done(new AdvanceReparent("orders", reparent().id(), phase, List.of(), List.of(), List.of(steps)));
+        m.done(new AdvanceReparent("orders", reparent().id(), phase, Reparent.Progress.NONE, List.of(steps)));
     }
 
     private CommandResult begin(Kind kind, HostPort to) {
@@ -95,6 +101,7 @@ class StateMachineReparentTest {
     private void enableAutomaticFailover() {
         FailoverPolicy policy = FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 9), List.of());
         m.done(m.configure("orders", cluster().settings().orElseThrow().withPolicy(policy)));
+        setRoles(cluster().roles().with(Protection.PROTECTED));
     }
 
     private boolean abort() {
@@ -106,8 +113,8 @@ class StateMachineReparentTest {
         return m.machine.state().history().all();
     }
 
-    private boolean setAcks(AckState state) {
-        return m.done(new Command.SetAckState("orders", cluster().revision().value(), state))
+    private boolean setRoles(RoleState state) {
+        return m.done(new Command.SetRoleState("orders", cluster().revision().value(), state))
                 .changed();
     }
 
@@ -179,7 +186,7 @@ class StateMachineReparentTest {
         long replaced = reparent().id();
         runUntil(Kind.FORCED_FAILOVER, Phase.PROMOTING);
 
-        assertThat(m.done(new AdvanceReparent("orders", replaced, Phase.REPOINTING, List.of(), List.of(), List.of()))
+        assertThat(m.done(new AdvanceReparent("orders", replaced, Phase.REPOINTING, Reparent.Progress.NONE, List.of()))
                         .changed())
                 .isFalse();
         assertThat(reparent().phase()).isEqualTo(Phase.PROMOTING);
@@ -222,8 +229,7 @@ class StateMachineReparentTest {
         assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
 
         begin(Kind.AUTOMATIC_FAILOVER, DB1);
-        assertThat(m.apply(new PromoteMaster(reparent().id(), Machine.publish("orders", "db2:3306"), List.of())))
-                .isInstanceOf(CommandResult.Refused.class);
+        assertThat(m.apply(promotion(reparent().id(), "db2:3306", true))).isInstanceOf(CommandResult.Refused.class);
         assertThat(promote(reparent().id(), "db1:3306"))
                 .as("the same master again")
                 .isTrue();
@@ -299,6 +305,8 @@ class StateMachineReparentTest {
         m.done(new PromoteMaster(
                 reparent().id(),
                 Machine.publish("orders", "db2:3306"),
+                cluster().roles(),
+                false,
                 List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, ""))));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
@@ -359,44 +367,88 @@ class StateMachineReparentTest {
     }
 
     @Test
-    void when_the_ack_state_is_outdated_or_a_reparent_is_demoting_then_it_is_not_recorded() {
+    void when_a_reparent_has_begun_since_a_decision_of_the_reconciler_then_that_decision_changes_nothing() {
         enableAutomaticFailover();
-        assertThat(m.done(new Command.SetAckState("orders", cluster().revision().value() - 1, ACKS))
-                        .changed())
-                .isFalse();
-        assertThat(setAcks(ACKS)).isTrue();
-        assertThat(cluster().semiSync().servers()).containsExactly(DB1);
+        RoleState alone = cluster().roles().with(Protection.COMMITTING_ALONE);
 
-        begin(false);
-        assertThat(setAcks(AckState.NONE)).isFalse();
-        assertThat(cluster().acks()).isEqualTo(ACKS);
+        begin(true);
+
+        assertThat(setRoles(alone)).isFalse();
+        assertThat(cluster().roles().isProtected()).isTrue();
     }
 
     @Test
-    void when_a_server_is_removed_then_the_ack_state_drops_it() {
+    void when_the_role_state_has_changed_since_a_promotion_was_decided_then_nothing_is_published() {
+        begin(true);
+        PromoteMaster outdated = promotion(reparent().id(), "db2:3306", false);
+        setRoles(cluster().roles().withRun(DB2, "run"));
+
+        assertThat(m.done(outdated).changed()).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "PROTECTED", mode = EnumSource.Mode.EXCLUDE)
+    void when_a_cluster_is_not_protected_then_a_replica_is_promoted_automatically_only_beside_the_returned_master(
+            Protection protection) {
         enableAutomaticFailover();
-        setAcks(ACKS);
+        setRoles(cluster().roles().with(protection));
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        begin(Kind.AUTOMATIC_FAILOVER, DB1);
 
-        m.done(m.configure(
-                "orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, HostPort.parse("db3:3306")))));
+        assertThat(m.apply(promotion(reparent().id(), "db2:3306", false))).isInstanceOf(CommandResult.Refused.class);
+        assertThat(m.done(promotion(reparent().id(), "db2:3306", true)).changed())
+                .isTrue();
+    }
 
-        assertThat(cluster().acks()).isEqualTo(AckState.NONE);
+    @Test
+    void when_a_member_is_removed_or_another_master_is_published_then_the_cluster_is_not_protected() {
+        enableAutomaticFailover();
+        FailoverPolicy policy = cluster().policy();
+        m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB3)).withPolicy(policy)));
+        assertThat(cluster().roles().isProtected()).isFalse();
+        assertThat(cluster().roles().members()).isEmpty();
+
+        setRoles(cluster().roles().with(Protection.PROTECTED));
+        m.done(Machine.publish("orders", "db3:3306"));
+        assertThat(cluster().roles().isProtected()).isFalse();
+    }
+
+    @Test
+    void when_a_rejoin_names_another_master_or_no_replica_then_it_is_refused() {
+        Stream.of(
+                        new Command.Rejoin("orders", DB2, DB3),
+                        new Command.Rejoin("orders", DB1, DB1),
+                        new Command.Rejoin("orders", DB3, DB1))
+                .forEach(command -> assertThat(m.refused(command).reason()).isEqualTo(Reason.CONCURRENT_CHANGE));
+
+        m.done(new Command.Rejoin("orders", DB2, DB1));
+
+        assertThat(cluster().roles().all(Flag.REJOIN)).containsExactly(DB2);
+    }
+
+    @Test
+    void when_the_timeline_drops_steps_then_the_failover_still_needs_its_hook() {
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Progress.NEEDS_PRE_FAILOVER);
+        m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
+
+        IntStream.range(0, 150).forEach(i -> advance(Phase.DEMOTING, new Step(i, Step.Type.HOOK, "failure " + i)));
+
+        assertThat(reparent().progress().needsPreFailover()).isTrue();
     }
 
     @Test
     void when_a_group_is_restored_then_no_reparent_runs_and_automatic_failover_is_paused_until_resume() {
         enableAutomaticFailover();
-        setAcks(ACKS);
         runUntil(Kind.MANUAL_FAILOVER, Phase.PROMOTING);
 
         m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(reparent()).isNull();
-        assertThat(cluster().acks()).isEqualTo(AckState.NONE);
+        assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, Flag.MEMBER, Flag.UNVERIFIED));
         assertThat(m.machine.state().pausedUntil()).isEqualTo(ReplicatedState.INDEFINITELY);
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
         m.done(new Pause("", null, 0, 1, ""));
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Done.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
     }
 
     @Test
@@ -424,9 +476,10 @@ class StateMachineReparentTest {
                 .isEqualTo("alice");
         assertThat(promote(id, "db1:3306")).as("named already").isFalse();
         advance(Phase.REPOINTING);
-        m.done(new AdvanceReparent("orders", id, Phase.DONE, List.of(), List.of(DB1), List.of()));
+        advance(Phase.DONE);
         assertThat(reparent().phase()).isEqualTo(Phase.DONE);
-        assertThat(reparent().errantServers()).containsExactly(DB1);
+        assertThat(cluster().roles().all(Flag.REJOIN)).containsExactly(DB1);
+        assertThat(cluster().needsReconciling()).isTrue();
     }
 
     @Test
@@ -525,7 +578,7 @@ class StateMachineReparentTest {
         ClusterSettings manual = cluster().settings().orElseThrow();
         ClusterSettings automatic =
                 manual.withPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 9), List.of()));
-        m.done(m.configure("orders", automatic));
+        enableAutomaticFailover();
         m.done(new BeginReparent("orders", cluster().revision().value(), reparent(Kind.AUTOMATIC_FAILOVER), 5));
         promote(reparent().id(), "db1:3306");
         assertThat(cluster().restrictions().cooldownUntil())
@@ -536,8 +589,7 @@ class StateMachineReparentTest {
 
         m.done(new BeginReparent("orders", cluster().revision().value(), reparent(Kind.AUTOMATIC_FAILOVER), 5));
         promote(reparent().id(), "db2:3306");
-        m.done(new Command.SuspendFailover("orders"));
-        assertThat(cluster().policy().isSuspended()).isTrue();
+
         m.done(m.configure("orders", manual));
         m.done(m.configure("orders", null));
         m.done(m.configure("orders", automatic));
@@ -547,11 +599,6 @@ class StateMachineReparentTest {
         m.done(new Command.Acknowledge("orders", null));
         assertThat(cluster().restrictions().cooldownUntil()).isZero();
         assertThat(cluster().policy()).isEqualTo(automatic.policy());
-    }
-
-    @Test
-    void when_automatic_failover_is_off_then_a_late_suspension_changes_nothing() {
-        assertThat(m.done(new Command.SuspendFailover("orders")).changed()).isFalse();
     }
 
     @Test
@@ -625,7 +672,7 @@ class StateMachineReparentTest {
 
     @Test
     void when_a_hook_may_veto_a_failover_then_the_keys_are_blanked_only_by_a_later_command() {
-        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(List.of(new Step(5, Step.Type.HOOK, "")));
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Progress.NEEDS_PRE_FAILOVER);
         m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
         assertThat(m.machine.state().isBlank(cluster())).isFalse();
 

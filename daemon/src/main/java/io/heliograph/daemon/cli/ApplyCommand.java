@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
         description = {
             "Set the servers and settings of clusters from a file.",
             "A setting that the file omits returns to its default, and an omitted server is no longer monitored. Never changes"
-                    + " the master of a registered cluster, and never ends a pause, maintenance, cooldown or suspension."
+                    + " the master of a registered cluster, and never ends a pause, maintenance or cooldown."
                     + " Exits with 5 if some clusters fail."
         },
         footer = {"heliograph apply -f clusters.yaml --dry-run", "heliograph apply -f clusters.yaml --prune"})
@@ -185,10 +185,6 @@ final class ApplyCommand extends ClientCommand {
             Map<String, String> taken,
             ObjectNode report) {
         JsonNode current = current(alias);
-        if (known(alias).path("suspended").asBoolean() && declaration.has("autoFailover")) {
-            report.withArrayProperty("warnings")
-                    .add("automatic failover stays suspended; see heliograph cluster show " + alias);
-        }
         report.put("waiting", declaration.isEmpty() && !report.hasNonNull("master"));
         if (declaration.equals(current)) {
             return;
@@ -241,10 +237,9 @@ final class ApplyCommand extends ClientCommand {
         if (known(alias).path("promoting").asBoolean()) {
             throw CliException.refused("not removed, because a switchover or failover is running");
         }
-        if (known(alias).path("paused").asBoolean()
-                || known(alias).path("suspended").asBoolean()) {
+        if (known(alias).path("paused").asBoolean()) {
             throw CliException.refused(
-                    "not removed, because that would end a pause, maintenance or suspension; run heliograph cluster remove "
+                    "not removed, because that would end a pause or maintenance; run heliograph cluster remove "
                             + alias);
         }
         if (!dryRun) {

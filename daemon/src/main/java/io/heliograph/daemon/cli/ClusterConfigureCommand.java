@@ -57,6 +57,15 @@ final class ClusterConfigureCommand extends WriteCommand {
     Boolean autoFailover;
 
     @Option(
+            names = "--strict",
+            negatable = true,
+            description =
+                    "Block writes while no replica can send a semi-sync ACK. Otherwise the master commits alone after five seconds,"
+                            + " without automatic failover, until a replica is back.")
+    @Nullable
+    Boolean strict;
+
+    @Option(
             names = "--max-data-loss",
             paramLabel = "TIME|none",
             description =
@@ -119,6 +128,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("monitor", noMonitor ? Boolean.FALSE : null)
                 .put("kind", kind)
                 .put("autoFailover", autoFailover)
+                .put("strict", strict)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
                 .put("failoverDelay", failoverDelay)
                 .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)

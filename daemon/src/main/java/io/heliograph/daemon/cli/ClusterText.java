@@ -37,7 +37,8 @@ final class ClusterText {
                 + " (" + monitoring.path("kind").asText() + ")");
         boolean isAutomatic = monitoring.path("autoFailover").asBoolean();
         lines.add("automatic failover: " + (isAutomatic ? "on" : "off")
-                + (monitoring.path("suspended").asBoolean() ? ", suspended" : "")
+                + (monitoring.path("strict").asBoolean() ? ", strict" : "")
+                + (isUnprotected(monitoring) ? ", unprotected" : "")
                 + until(", paused", monitoring.path("pausedUntil"))
                 + until(", in cooldown", monitoring.path("cooldownUntil")));
         if (isAutomatic || monitoring.hasNonNull("maxDataLoss")) {
@@ -45,6 +46,8 @@ final class ClusterText {
         }
         addTime(lines, "failover delay: ", monitoring.path("failoverDelay"), Timing.DEFAULT.delayMillis());
         addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
+        addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));
+        addList(lines, "waiting to rejoin: ", monitoring.path("rejoining"));
         addList(lines, "preferred candidates: ", monitoring.path("prefer"));
         addList(lines, "never promoted: ", monitoring.path("noPromote"));
         if (monitoring.path("sameDcOnly").asBoolean()) {
@@ -142,10 +145,18 @@ final class ClusterText {
         }
     }
 
+    /** The field is null for a cluster that does not rely on semi-sync. */
+    private static boolean isUnprotected(JsonNode monitoring) {
+        return monitoring.path("protected").isBoolean()
+                && !monitoring.path("protected").asBoolean();
+    }
+
     /** The state of automatic failover in one word. */
     static String autoFailover(JsonNode monitoring) {
         if (!monitoring.path("autoFailover").asBoolean()) {
-            return monitoring.path("suspended").asBoolean() ? "suspended" : "off";
+            return "off";
+        } else if (isUnprotected(monitoring)) {
+            return "unprotected";
         } else if (monitoring.hasNonNull("pausedUntil")) {
             return "paused";
         }

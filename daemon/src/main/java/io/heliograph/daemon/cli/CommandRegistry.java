@@ -16,7 +16,15 @@ final class CommandRegistry {
             new Task("Publish masters", List.of("cluster", "apply", "publish", "submit", "history", "kv")),
             new Task(
                     "Switch over and fail over",
-                    List.of("switchover", "failover", "abort", "acknowledge", "pause", "maintenance", "resume")),
+                    List.of(
+                            "switchover",
+                            "failover",
+                            "abort",
+                            "rejoin",
+                            "acknowledge",
+                            "pause",
+                            "maintenance",
+                            "resume")),
             new Task(
                     "Operate the Raft group",
                     List.of("status", "leader", "member", "snapshot", "adopt", "token", "notify")),
@@ -56,6 +64,7 @@ final class CommandRegistry {
             case "switchover" -> new ReparentCommand.Switchover();
             case "failover" -> new ReparentCommand.Failover();
             case "abort" -> new AbortCommand();
+            case "rejoin" -> new RejoinCommand();
             case "acknowledge" -> new AcknowledgeCommand();
             case "history" -> new HistoryCommand();
             case "pause" -> new PauseCommand.Pause();

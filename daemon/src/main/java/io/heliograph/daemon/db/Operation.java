@@ -25,11 +25,7 @@ public sealed interface Operation<T> {
      *
      * @param keepsAcks whether to leave the replica side of semi-sync as it is, because nothing relies on it
      */
-    record StopReceiver(boolean keepsAcks) implements Operation<Boolean> {
-        public StopReceiver() {
-            this(false);
-        }
-    }
+    record StopReceiver(boolean keepsAcks) implements Operation<Boolean> {}
 
     /** Starts the receiver thread only. Its semi-sync setting stays as it is. */
     record StartReceiver() implements Operation<Boolean> {}
@@ -43,32 +39,32 @@ public sealed interface Operation<T> {
      */
     record Promote(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}
 
+    /** The replica side of semi-sync. A change takes effect when the receiver starts. */
+    enum Acks {
+        ON,
+        OFF,
+        UNCHANGED
+    }
+
     /**
      * Changes the replication source. Fails, with replication stopped, if the server has transactions that the source lacks.
      *
      * @param errant transactions that this comparison ignores
-     * @param sendsAcks whether to enable semi-sync ACKs; false leaves the setting as it is
-     * @param mustStart whether to start replication afterwards
      */
-    record Repoint(HostPort source, GtidSet errant, boolean sendsAcks, boolean mustStart)
+    record Repoint(HostPort source, GtidSet errant, Acks acks, boolean startsReceiver, boolean startsApplier)
             implements Operation<Boolean> {}
 
     /**
-     * Starts both replication threads.
+     * Changes the settings of a replica. If its receiver runs, restarts it, so that they take effect, and starts it again even if a
+     * statement fails. Starts no thread that was stopped before.
      *
-     * @param sendsAcks whether to enable semi-sync ACKs first, which reconnects the receiver; false leaves the setting as it is
+     * @param setsTimeouts whether to shorten a long net timeout, and to set the heartbeat period and the retry interval and count. MariaDB
+     *     discards its relay log for that, so the operation fails unless the applier drains it within three seconds
      */
-    record StartReplication(boolean sendsAcks) implements Operation<Boolean> {}
+    record ConfigureReplica(Acks acks, boolean setsTimeouts) implements Operation<Boolean> {}
 
-    /**
-     * Shortens a long net timeout. On a replica, whose threads must both be running, it restarts the receiver, so that the settings take
-     * effect. Once it has stopped the receiver, it starts replication again even if a statement fails.
-     *
-     * @param sendsAcks whether to enable semi-sync ACKs; false leaves the setting as it is
-     * @param setsHeartbeat whether to set the heartbeat period to half the net timeout. MariaDB discards its relay log for that, so the
-     *     operation fails unless the applier drains it within three seconds
-     */
-    record ConfigureReplica(boolean sendsAcks, boolean setsHeartbeat) implements Operation<Boolean> {}
+    /** Makes a replica read-only; on MySQL, also for privileged users. Kills no client. */
+    record SetReadOnly() implements Operation<Boolean> {}
 
     /** Makes the commits of a master wait for semi-sync ACKs, with the settings of {@link Promote}, in one statement. */
     record ConfigureMaster(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}

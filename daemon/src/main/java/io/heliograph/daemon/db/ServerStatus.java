@@ -74,6 +74,18 @@ public record ServerStatus(
     /** The key in {@link #settings} for a replica's heartbeat period in seconds. Only MariaDB's replication status has it. */
     public static final String HEARTBEAT_PERIOD = "heartbeat_period";
 
+    /** The key in {@link #settings} for the seconds between two attempts of a receiver to connect. */
+    public static final String CONNECT_RETRY = "connect_retry";
+
+    /** The key in {@link #settings} for the number of the error with which the applier has stopped; 0 for none. */
+    public static final String APPLIER_ERROR = "applier_error";
+
+    /** The key in {@link #settings} for the delay of a replica in seconds. */
+    public static final String DELAY = "delay";
+
+    /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default; MariaDB has no such option before 12.0. */
+    private static final int RETRY_COUNT = 30 * 86_400;
+
     /**
      * Clients whose writes hang on a reachable server.
      *
@@ -346,6 +358,45 @@ public record ServerStatus(
         return isOn(settings.get(semiSyncVariable(false, "enabled")));
     }
 
+    /** Whether ACKs are configured, and its receiver, if connected, has started since. */
+    public boolean isAcknowledging() {
+        boolean isConnected = sources.stream().anyMatch(Source::isReceiving);
+        return isSemiSyncReplica()
+                && (!isConnected || isOn(settings.getOrDefault(semiSyncVariable(false, "status"), "ON")));
+    }
+
+    /** Whether ACKs are configured, or were when its receiver started. */
+    public boolean maySendAcks() {
+        return isSemiSyncReplica()
+                || (sources.stream().anyMatch(Source::isStarted)
+                        && isOn(settings.get(semiSyncVariable(false, "status"))));
+    }
+
+    /** The number of semi-sync replicas that are connected to it, as far as it knows; -1 if unknown. */
+    public int semiSyncClients() {
+        return Integer.parseInt(settings.getOrDefault(semiSyncVariable(true, "clients"), "-1"));
+    }
+
+    /** Whether it is known to have fewer semi-sync replicas than a commit needs. */
+    public boolean lacksSemiSyncClients() {
+        return semiSyncClients() >= 0 && semiSyncClients() < requiredAcks();
+    }
+
+    /** The number of sessions that wait for a semi-sync ACK now. With group commit, one waits on behalf of its whole group. */
+    public long waitingCommits() {
+        return Long.parseUnsignedLong(settings.getOrDefault(semiSyncVariable(true, "wait_sessions"), "0"));
+    }
+
+    /** Whether a replica that has received this has a commit that waits here. MySQL adds its GTID only after the ACK, MariaDB before. */
+    public boolean areWaitingCommitsIn(GtidSet received) {
+        return received.contains(position) && (isMariaDb() || !position.contains(received.of(id)));
+    }
+
+    /** Whether semi-sync is enabled, but a timeout has made commits asynchronous. */
+    public boolean hasFallenBack() {
+        return isSemiSyncMaster() && !isOn(settings.getOrDefault(semiSyncVariable(true, "status"), "ON"));
+    }
+
     /** Whether it is configured to wait for semi-sync ACKs before a commit returns. */
     public boolean isSemiSyncMaster() {
         return isOn(settings.get(semiSyncVariable(true, "enabled")));
@@ -399,37 +450,84 @@ public record ServerStatus(
         return assignments;
     }
 
-    /** The assignments of global variables that it lacks as a replica for automatic failover. */
-    public List<String> replicaAssignments(boolean sendsAcks) {
+    /**
+     * The assignments of global variables that it lacks as a replica.
+     *
+     * @param setsTimeout whether to shorten a long net timeout
+     */
+    public List<String> replicaAssignments(Operation.Acks acks, boolean setsTimeout) {
         List<String> assignments = new ArrayList<>();
-        if (sendsAcks && !isSemiSyncReplica()) {
-            assignments.add(semiSyncVariable(false, "enabled") + " = 1");
+        if (acks == (isSemiSyncReplica() ? Operation.Acks.OFF : Operation.Acks.ON)) {
+            assignments.add(semiSyncVariable(false, "enabled") + (acks == Operation.Acks.ON ? " = 1" : " = 0"));
         }
-        if (hasLongNetTimeout()) {
+        if (setsTimeout && hasLongNetTimeout()) {
             assignments.add(netTimeoutVariable() + " = " + NET_TIMEOUT_SECONDS);
         }
         return assignments;
     }
 
     /**
-     * Whether this replica, with its {@link #replicaAssignments}, would time out between two heartbeats of an idle master. A new net timeout
-     * does not change the period (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement").
-     *
-     * @param ifUnknown the result if the server does not report the period
+     * Whether this replica would notice a dead master late, time out between two heartbeats of an idle one, or reconnect late. A new net
+     * timeout changes neither of the others (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement"), so they are set together.
      */
-    public boolean hasSlowHeartbeat(boolean ifUnknown) {
-        String period = settings.getOrDefault(HEARTBEAT_PERIOD, "");
-        if (!period.matches("\\d+(\\.\\d+)?")) {
-            return ifUnknown;
-        }
-        double seconds = Double.parseDouble(period);
-        return seconds == 0 || seconds >= shortNetTimeoutSeconds();
+    public boolean hasSlowTimeouts() {
+        return hasLongNetTimeout() || needsTimeoutOptions();
     }
 
-    /** The option of {@code CHANGE MASTER} for a heartbeat period that suits the {@link #replicaAssignments}. */
-    public String heartbeatOption() {
+    /** Whether it needs the {@link #timeoutOptions}, or may: MySQL does not report its heartbeat period. */
+    public boolean needsTimeoutOptions() {
+        String period = settings.getOrDefault(HEARTBEAT_PERIOD, "");
+        boolean hasSlowHeartbeat = period.matches("\\d+(\\.\\d+)?")
+                ? Double.parseDouble(period) == 0 || Double.parseDouble(period) >= shortNetTimeoutSeconds()
+                : hasLongNetTimeout();
+        return hasSlowHeartbeat || !settings.getOrDefault(CONNECT_RETRY, "1").equals("1");
+    }
+
+    /** Whether setting its timeouts stops its applier, and discards its relay log. MySQL changes these options while the applier runs. */
+    public boolean mustDrainForTimeouts() {
+        return isMariaDb() && needsTimeoutOptions();
+    }
+
+    /** MariaDB discards its relay log if the receiver starts while the applier is stopped. */
+    public boolean canRestartReceiver() {
+        return !isMariaDb() || sources.stream().allMatch(Source::isApplying);
+    }
+
+    /** Whether it replicates, and would lose nothing of its relay log if its timeouts were set. */
+    public boolean canSetTimeouts() {
+        return sources.size() == 1
+                && isReplicating()
+                && sources.get(0).isReceiving()
+                && replicationBlockers.isEmpty()
+                && (!mustDrainForTimeouts() || (!isDelayed() && lagSeconds() <= 1));
+    }
+
+    /** The options of {@code CHANGE MASTER} that suit the net timeout of the {@link #replicaAssignments}. */
+    public String timeoutOptions() {
         int timeout = shortNetTimeoutSeconds();
-        return (isMariaDb() ? "master_" : "source_") + HEARTBEAT_PERIOD + " = " + (timeout < 2 ? "0.5" : timeout / 2);
+        return (isMariaDb() ? "master_" : "source_") + HEARTBEAT_PERIOD + " = " + (timeout < 2 ? "0.5" : timeout / 2)
+                + ", " + retryOptions();
+    }
+
+    /** The options of {@code CHANGE MASTER} with which a receiver tries to connect every second. */
+    public String retryOptions() {
+        return isMariaDb()
+                ? "master_connect_retry = 1"
+                : "source_connect_retry = 1, source_retry_count = " + RETRY_COUNT;
+    }
+
+    /** Whether it has an {@code SQL_Delay}. */
+    public boolean isDelayed() {
+        return !settings.getOrDefault(DELAY, "0").equals("0");
+    }
+
+    public boolean hasApplierError() {
+        return !settings.getOrDefault(APPLIER_ERROR, "0").equals("0");
+    }
+
+    /** Whether it has the {@link #readOnlyVariable} set. */
+    public boolean isReadOnlyForAll() {
+        return !isWritable && isOn(settings.getOrDefault("super_read_only", "ON"));
     }
 
     int shortNetTimeoutSeconds() {

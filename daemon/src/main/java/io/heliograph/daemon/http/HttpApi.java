@@ -29,6 +29,7 @@ import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
 import io.heliograph.daemon.http.v1.PublishCheck;
+import io.heliograph.daemon.http.v1.RejoinApi;
 import io.heliograph.daemon.http.v1.ReloadApi;
 import io.heliograph.daemon.http.v1.ReparentApi;
 import io.heliograph.daemon.http.v1.SettingsApi;
@@ -84,6 +85,7 @@ public final class HttpApi {
         new DoctorApi(node, topology).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, topology, service, writes, dryRuns).addTo(router);
+        new RejoinApi(node, topology, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
         new PausesApi(node, service, writes, json, dryRuns).addTo(router);
         new HistoryApi(node).addTo(router);

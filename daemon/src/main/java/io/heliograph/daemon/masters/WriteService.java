@@ -499,7 +499,10 @@ public final class WriteService {
     public CompletableFuture<WriteOutcome> commit(Command command, Executor executor) {
         if (command instanceof PromoteMaster promote) {
             return commitResolved(
-                    promote.command(), set -> new PromoteMaster(promote.reparent(), set, promote.steps()), executor);
+                    promote.command(),
+                    set -> new PromoteMaster(
+                            promote.reparent(), set, promote.roles(), promote.hasOldMasterReturned(), promote.steps()),
+                    executor);
         }
         return command instanceof SetDetectedMaster detected
                 ? commitResolved(detected.command(), set -> new SetDetectedMaster(set, detected.revision()), executor)

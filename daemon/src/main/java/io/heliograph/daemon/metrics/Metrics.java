@@ -219,7 +219,7 @@ public final class Metrics implements DeliveryMetrics {
      * Adds the conditions and the readiness of monitored clusters.
      *
      * @param statuses by alias
-     * @param hasAutoFailover whether the cluster with this alias has automatic failover on, even if paused or suspended
+     * @param hasAutoFailover whether the cluster with this alias has automatic failover on, even if paused
      */
     public synchronized void watchTopology(
             Supplier<Map<String, ClusterStatus>> statuses, Predicate<String> hasAutoFailover) {

@@ -263,23 +263,25 @@ class ApplyCommandTest {
     }
 
     @Test
-    void when_a_cluster_is_changed_then_its_master_restrictions_suspension_and_identities_stay() {
+    void when_a_cluster_is_changed_then_its_master_restrictions_and_identities_stay() {
         addOrders();
         node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
         done("publish orders db2:3306");
         node.commit(new Command.SetKnown(
                 "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1"))));
-        node.commit(new Command.SuspendFailover("orders"));
+
         done("pause orders --for 1h");
         done("maintenance db3:3306 --for 1h");
         RegisteredCluster before = orders();
 
-        Run run = apply("orders: {" + SERVERS + ", auto-failover: true, cooldown: 0s, no-promote: [db3:3306]}");
+        Run run = apply("orders: {" + SERVERS + ", auto-failover: true, cooldown: 0s, strict: true}");
 
         assertThat(run.out()).contains("orders: changed; master db2:3306");
-        assertThat(run.err()).contains("automatic failover stays suspended");
-        assertThat(orders().policy().isSuspended()).isTrue();
-        assertThat(orders().withPolicy(before.policy())).isEqualTo(before);
+        assertThat(orders().policy().isStrict()).isTrue();
+        assertThat(orders().withPolicy(before.policy()))
+                .usingRecursiveComparison()
+                .ignoringFields("monitoringOrNull.roles.version")
+                .isEqualTo(before);
     }
 
     @Test
@@ -292,7 +294,7 @@ class ApplyCommandTest {
                 apply("orders: {servers: [db2:3306, db3:3306]}, next: {}"),
                 "1 of 2 clusters failed",
                 "orders: the servers omit the master, db1:3306");
-        expectFailed(apply("orders: {}"), "would end a pause, maintenance or suspension");
+        expectFailed(apply("orders: {}"), "would end a pause or maintenance");
         expectFailed(apply("orders: {" + SERVERS + ", kind: postgresql}", "--dry-run"), "would discard the identities");
 
         assertThat(orders()).isEqualTo(before);
@@ -415,7 +417,7 @@ class ApplyCommandTest {
             assertThat(dryRun.out()).contains("+ auto-failover true");
             assertThat(dryRun.err())
                     .contains("orders: the dry run did not check whether automatic failover would work");
-            assertThat(orders().policy().isEnabled()).isFalse();
+            assertThat(orders().policy().isAutomatic()).isFalse();
             two.heartbeat = "30.000";
             Run enabled = apply(file);
             assertThat(enabled.err()).isEmpty();
@@ -507,7 +509,7 @@ class ApplyCommandTest {
     }
 
     @Test
-    void when_a_cluster_is_paused_in_maintenance_or_suspended_then_it_is_not_pruned() {
+    void when_a_cluster_is_paused_or_in_maintenance_then_it_is_not_pruned() {
         addOrders();
         node.setPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
         node.commit(new Command.Pause("orders", null, System.currentTimeMillis() + 3_600_000, 0, ""));
@@ -517,8 +519,6 @@ class ApplyCommandTest {
         expectNotPruned();
         done("resume --server db2:3306");
         assertThat(apply("other: {}", "--prune", "--dry-run").exitCode()).isZero();
-        node.commit(new Command.SuspendFailover("orders"));
-        expectNotPruned();
     }
 
     private void expectNotPruned() {

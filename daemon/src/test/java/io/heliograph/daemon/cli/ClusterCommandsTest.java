@@ -17,7 +17,7 @@ class ClusterCommandsTest {
     private static final String MONITORING =
             """
             'monitoring':{'kind':'mysql','servers':['db1:1','db2:1'],'dataCentres':{'db1:1':'dc1'},'autoFailover':true,
-             'suspended':false,'maxDataLoss':null,'noPromote':[],'prefer':[],'sameDcOnly':false,'cooldownUntil':null,
+             'strict':false,'maxDataLoss':null,'noPromote':[],'prefer':[],'sameDcOnly':false,'cooldownUntil':null,
              'pausedUntil':null,'maintenance':[]}""";
     private static final String WRITTEN =
             json("{'revision':7,'changed':true,'cluster':{'alias':'a','master':'db1:1'," + MONITORING + "}}");
@@ -288,9 +288,9 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void when_automatic_failover_is_suspended_then_the_list_does_not_call_it_off() {
+    void when_a_cluster_is_not_protected_then_the_list_does_not_call_its_automatic_failover_on() {
         assertThat(ClusterText.autoFailover(
-                        ApiClient.object().put("autoFailover", false).put("suspended", true)))
-                .isEqualTo("suspended");
+                        ApiClient.object().put("autoFailover", true).put("protected", false)))
+                .isEqualTo("unprotected");
     }
 }

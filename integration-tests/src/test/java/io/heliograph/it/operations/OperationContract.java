@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
 import io.heliograph.daemon.db.ServerStatus;
@@ -86,13 +87,14 @@ abstract class OperationContract {
     }
 
     private void enableSemiSync() {
-        succeed(2, new Operation.StartReplication(true));
+        succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
         succeed(1, PROMOTE_WITH_SEMI_SYNC);
         commit(1);
     }
 
     private Operation<Boolean> repoint(int source, GtidSet errant, boolean sendsAcks, boolean mustStart) {
-        return new Operation.Repoint(servers.address(source), errant, sendsAcks, mustStart);
+        return new Operation.Repoint(
+                servers.address(source), errant, sendsAcks ? Acks.ON : Acks.UNCHANGED, mustStart, mustStart);
     }
 
     // ---- the lock
@@ -137,7 +139,7 @@ abstract class OperationContract {
     @Test
     void when_a_master_is_fenced_then_its_waiting_commit_is_not_acknowledged_and_prevents_the_rejoin() {
         enableSemiSync();
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
 
         succeed(1, new Operation.Fence());
@@ -164,20 +166,22 @@ abstract class OperationContract {
                 assertThat(run(1, new Operation.FindCommittingClient()).value()).matches(isMariaDb ? ".+@.+" : ""));
     }
 
-    // ---- StopReceiver, StartApplier, StartReplication
+    // ---- StopReceiver, StartApplier, StartReceiver, ConfigureReplica
 
     @Test
     void when_the_receiver_is_stopped_then_commits_wait_until_replication_is_started_with_acks() {
         enableSemiSync();
 
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
 
         assertThat(servers.read(2).isSemiSyncReplica()).isFalse();
         assertThat(source(2).isStarted()).isFalse();
         assertThat(source(2).isApplying()).isTrue();
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
 
-        succeed(2, new Operation.StartReplication(true));
+        succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
+        assertThat(source(2).isStarted()).isFalse();
+        succeed(2, new Operation.StartReceiver());
 
         awaitResult(waiting, true);
         assertThat(servers.read(2).isSemiSyncReplica()).isTrue();
@@ -185,31 +189,55 @@ abstract class OperationContract {
 
     @Test
     void when_both_servers_are_configured_for_semi_sync_then_commits_depend_on_the_replica() {
-        succeed(2, new Operation.ConfigureReplica(true, true));
+        succeed(2, new Operation.ConfigureReplica(Acks.ON, true));
         succeed(1, new Operation.ConfigureMaster(1, SimServers.DAY_MILLIS));
 
         commit(1);
         awaitReplicated(1, 2);
         assertThat(servers.read(1).failoverWarnings()).isEmpty();
         assertThat(servers.read(2).failoverWarnings()).isEmpty();
-        assertThat(servers.read(2).hasSlowHeartbeat(servers.read(2).isMariaDb()))
-                .isFalse();
-        succeed(2, new Operation.StopReceiver());
+        assertThat(servers.read(2).hasSlowTimeouts()).isFalse();
+        assertThat(servers.read(2).isAcknowledging()).isTrue();
+        assertThat(servers.read(1).semiSyncClients()).isOne();
+        assertThat(servers.read(1).hasFallenBack()).isFalse();
+        succeed(2, new Operation.StopReceiver(false));
         beginWaitingCommit(1);
     }
 
     @Test
     void when_replication_is_started_without_acks_then_the_replica_gets_a_commit_that_keeps_waiting() {
         enableSemiSync();
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
         GtidSet before = executed(1);
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
 
-        succeed(2, new Operation.StartReplication(false));
+        succeed(2, new Operation.StartReceiver());
 
         servers.eventually(() -> assertThat(executed(2).subtract(before).size()).isOne());
         assertThat(servers.hasWaitingCommit(1)).isTrue();
         assertThat(waiting).isNotDone();
+        assertThat(servers.read(1).waitingCommits()).isOne();
+        assertThat(servers.read(1).areWaitingCommitsIn(servers.read(2).retrieved()))
+                .isTrue();
+    }
+
+    @Test
+    void when_acks_are_enabled_after_a_waiting_commit_was_received_then_only_mysql_completes_it() {
+        enableSemiSync();
+        succeed(2, new Operation.ConfigureReplica(Acks.OFF, false));
+        assertThat(servers.read(2).maySendAcks()).isFalse();
+        GtidSet before = executed(1);
+        CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+        servers.eventually(() -> assertThat(executed(2).subtract(before).size()).isOne());
+
+        succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
+
+        servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
+        if (servers.read(1).isMariaDb()) {
+            assertThat(servers.hasWaitingCommit(1)).isTrue();
+        } else {
+            awaitResult(waiting, true);
+        }
     }
 
     /** Returns the master's GTID set, whose last transaction is only in the relay log of server 2. */
@@ -227,7 +255,7 @@ abstract class OperationContract {
         fillRelayLog();
 
         succeed(2, new Operation.StartApplier());
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
 
         awaitReplicated(1, 2);
     }
@@ -236,7 +264,7 @@ abstract class OperationContract {
     void when_the_applier_starts_after_the_receiver_stops_then_only_mariadb_discards_the_relay_log() {
         GtidSet written = fillRelayLog();
 
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
         succeed(2, new Operation.StartApplier());
 
         if (servers.read(2).isMariaDb()) {
@@ -249,7 +277,7 @@ abstract class OperationContract {
     @Test
     void when_only_the_receiver_is_started_then_a_stopped_applier_stays_stopped() {
         servers.stopApplier(2);
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
 
         succeed(2, new Operation.StartReceiver());
 
@@ -260,7 +288,7 @@ abstract class OperationContract {
     @Test
     void when_a_server_has_no_source_then_its_replication_cannot_be_started() {
         assertThat(run(1, new Operation.StartApplier()).state()).isEqualTo(State.ERROR);
-        assertThat(run(1, new Operation.StartReplication(false)).state()).isEqualTo(State.ERROR);
+        assertThat(run(1, new Operation.StartReceiver()).state()).isEqualTo(State.ERROR);
     }
 
     // ---- Promote, Repoint, SetSemiSync
@@ -326,7 +354,7 @@ abstract class OperationContract {
     @Test
     void when_semi_sync_is_disabled_then_a_waiting_commit_is_acknowledged_without_a_replica() {
         enableSemiSync();
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
 
         succeed(1, new Operation.SetSemiSync(false));
@@ -369,7 +397,7 @@ abstract class OperationContract {
     @Test
     void when_commits_are_blocked_then_a_marker_fails_with_an_error() {
         enableSemiSync();
-        succeed(2, new Operation.StopReceiver());
+        succeed(2, new Operation.StopReceiver(false));
 
         assertThat(run(1, new Operation.WriteMarker()).state()).isEqualTo(State.ERROR);
     }

@@ -58,8 +58,6 @@ public final class MySqlAdmin implements AutoCloseable {
     /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
     private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
 
-    /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default; MariaDB has no such option before 12.0. */
-    private static final int RETRY_COUNT = 30 * 86_400;
     /** Between two checks whether a stopping applier waits for the rest of a partial transaction. */
     private static final Duration APPLIER_POLL_INTERVAL = Duration.ofMillis(200);
 
@@ -369,13 +367,6 @@ public final class MySqlAdmin implements AutoCloseable {
                 : "";
     }
 
-    /** The number of connected semi-sync replicas. */
-    public synchronized int semiSyncReplicas() throws ServerError, IOException {
-        return run("show global status like 'Rpl_semi_sync%_clients'").stream()
-                .mapToInt(row -> Integer.parseInt(row.getOrDefault("Value", "0")))
-                .sum();
-    }
-
     /** The values of {@code binlog_do_db} and {@code binlog_ignore_db}; empty if the binary log is not filtered. */
     public synchronized String binlogFilter() throws ServerError, IOException {
         boolean isNew = !last.isMariaDb() && !ServerStatus.isOlder(last.version(), MYSQL_NEW_SYNTAX);
@@ -432,9 +423,9 @@ public final class MySqlAdmin implements AutoCloseable {
             boolean isMariaDb = last.isMariaDb();
             change(
                     isMariaDb
-                            ? "change master '" + DatabaseProbe.TEST_CHANNEL + "' to " + sourceOptions(next)
-                                    + ", master_use_gtid = current_pos"
-                            : "change replication source to " + sourceOptions(next)
+                            ? "change master '" + DatabaseProbe.TEST_CHANNEL + "' to " + sourceOptions(next) + ", "
+                                    + last.retryOptions() + ", master_use_gtid = current_pos"
+                            : "change replication source to " + sourceOptions(next) + ", " + last.retryOptions()
                                     + ", source_auto_position = 1 for channel '" + DatabaseProbe.TEST_CHANNEL + "'");
             change(testChannelStatement("start", "io_thread"));
             long end = System.nanoTime() + TEST_CONNECT_TIMEOUT.toNanos();
@@ -563,8 +554,8 @@ public final class MySqlAdmin implements AutoCloseable {
             promote(promote.requiredAcks(), promote.ackTimeoutMillis());
         } else if (next instanceof Operation.Repoint repoint) {
             repoint(repoint, lastStatus.apply(repoint.source()));
-        } else if (next instanceof Operation.StartReplication start) {
-            startReplication(start.sendsAcks());
+        } else if (next instanceof Operation.SetReadOnly) {
+            change(readOnly());
         } else if (next instanceof Operation.ConfigureReplica replica) {
             configureReplica(replica);
         } else if (next instanceof Operation.ConfigureMaster master) {
@@ -963,8 +954,7 @@ public final class MySqlAdmin implements AutoCloseable {
         boolean isRepointed = now.sources().stream()
                 .allMatch(each -> each.host().equals(master.host()) && each.port() == master.port());
         if (isRepointed
-                && repoint.mustStart()
-                && isRunning(now, repoint.sendsAcks())
+                && isRunning(now, repoint)
                 && executedOn(master).contains(now.retrieved().subtract(repoint.errant()))) {
             return;
         }
@@ -987,20 +977,18 @@ public final class MySqlAdmin implements AutoCloseable {
             // otherwise the applier would wait for ACKs from replicas that this server no longer has
             assignments.add(now.semiSyncVariable(true, "enabled") + " = 0");
         }
-        if (repoint.sendsAcks()) {
-            assignments.addAll(last.replicaAssignments(true));
-        }
+        boolean setsTimeout = repoint.acks() == Operation.Acks.ON && last.hasLongNetTimeout();
+        assignments.addAll(last.replicaAssignments(repoint.acks(), setsTimeout));
         set(assignments);
         change(changeSource()
-                + (replication.get() == null && !wasMaster ? address(master) : sourceOptions(master))
+                + (replication.get() == null && !wasMaster ? address(master) : sourceOptions(master)) + ", "
+                + (setsTimeout ? last.timeoutOptions() : last.retryOptions())
                 + (!wasMaster
                         ? ""
                         : now.isMariaDb()
                                 ? ", master_use_gtid = slave_pos, master_demote_to_slave = 1"
                                 : ", source_auto_position = 1"));
-        if (repoint.mustStart()) {
-            change("start " + replicaKeyword());
-        }
+        start(repoint.startsReceiver(), repoint.startsApplier());
         if (hasClients) {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
             disconnectClients(STATEMENT_TIMEOUT);
@@ -1012,7 +1000,7 @@ public final class MySqlAdmin implements AutoCloseable {
      * {@code server_id}, unless it is a semi-sync replica with {@code gtid_strict_mode} (MDEV-27760; measured on 10.11).
      */
     private void acceptOwnTransactions(Operation.Repoint repoint, GtidSet missing) throws ServerError, IOException {
-        if (!repoint.sendsAcks()) {
+        if (repoint.acks() != Operation.Acks.ON) {
             throw new ServerError(
                     "",
                     "it has lost " + missing.size()
@@ -1034,8 +1022,17 @@ public final class MySqlAdmin implements AutoCloseable {
      * Whether replication runs as requested. Such a receiver must not be restarted: if it stops between receiving a transaction and sending
      * the ACK, MariaDB keeps that commit waiting even after the receiver has reconnected.
      */
-    private static boolean isRunning(ServerStatus replica, boolean sendsAcks) {
-        return replica.isReplicating() && (!sendsAcks || replica.isSemiSyncReplica());
+    private static boolean isRunning(ServerStatus replica, Operation.Repoint repoint) {
+        return replica.isReplicating()
+                && repoint.startsReceiver()
+                && repoint.startsApplier()
+                && replica.replicaAssignments(repoint.acks(), false).isEmpty();
+    }
+
+    private void start(boolean receiver, boolean applier) throws ServerError, IOException {
+        if (receiver || applier) {
+            change("start " + replicaKeyword() + (receiver && applier ? "" : receiver ? " io_thread" : " sql_thread"));
+        }
     }
 
     private String address(HostPort master) {
@@ -1052,8 +1049,7 @@ public final class MySqlAdmin implements AutoCloseable {
         boolean hasTls = session().hasTls();
         String name = last.isMariaDb() ? "master_" : "source_";
         return address(master) + ", " + name + "user = '" + quoted(login.user()) + "', " + name + "password = '"
-                + quoted(login.password()) + "', " + name + "connect_retry = 1"
-                + (last.isMariaDb() ? "" : ", source_retry_count = " + RETRY_COUNT)
+                + quoted(login.password()) + "'"
                 + (hasTls ? ", " + name + "ssl = 1" : last.isMariaDb() ? "" : ", get_source_public_key = 1")
                 + (hasTls && last.isMariaDb() ? ", master_ssl_verify_server_cert = 0" : "");
     }
@@ -1063,25 +1059,29 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     private void configureReplica(Operation.ConfigureReplica replica) throws ServerError, IOException {
-        if (last.sources().isEmpty()) {
-            set(last.replicaAssignments(replica.sendsAcks()));
+        List<String> assignments = last.replicaAssignments(replica.acks(), replica.setsTimeouts());
+        if (last.sources().stream().noneMatch(ServerStatus.Source::isStarted)) {
+            set(assignments);
             return;
         }
+        boolean setsOptions = replica.setsTimeouts() && last.needsTimeoutOptions();
+        boolean stopsApplier = replica.setsTimeouts() && last.mustDrainForTimeouts();
         stopReceiver(true);
         guard = () -> true; // a pause must not leave the receiver stopped; a reparent ends this connection
         try {
             try {
-                if (replica.setsHeartbeat() && last.isMariaDb()) {
+                if (stopsApplier) {
                     awaitDrained();
-                    stopReplication(); // MySQL changes the options of a receiver while the applier runs
+                    stopReplication();
                 }
-                set(last.replicaAssignments(replica.sendsAcks()));
-                if (replica.setsHeartbeat()) {
-                    change(changeSource() + last.heartbeatOption());
+                set(assignments);
+                if (setsOptions) {
+                    change(changeSource() + last.timeoutOptions());
                 }
             } finally {
-                change("start " + replicaKeyword());
+                start(true, stopsApplier);
             }
+
         } catch (NotSent e) {
             throw new IOException(e.getMessage(), e); // earlier statements were sent
         }
@@ -1099,18 +1099,5 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private String changeSource() {
         return last.isMariaDb() ? "change master to " : "change replication source to ";
-    }
-
-    /** Starts both replication threads, optionally as a semi-sync replica. */
-    private void startReplication(boolean isSemiSync) throws ServerError, IOException {
-        if (isRunning(last, isSemiSync)) {
-            return;
-        }
-        if (isSemiSync) {
-            // the setting takes effect only when the receiver reconnects
-            change("stop " + replicaKeyword() + " io_thread");
-            set(last.semiSyncVariable(false, "enabled"), "1");
-        }
-        change("start " + replicaKeyword());
     }
 }

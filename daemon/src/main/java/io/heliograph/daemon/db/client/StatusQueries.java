@@ -41,13 +41,20 @@ final class StatusQueries {
                         ' rpl_semi_sync_master_enabled=', @@global.rpl_semi_sync_master_enabled,
                         ' rpl_semi_sync_master_timeout=', @@global.rpl_semi_sync_master_timeout,
                         ' rpl_semi_sync_master_wait_no_slave=', @@global.rpl_semi_sync_master_wait_no_slave,
-                        ' rpl_semi_sync_master_wait_point=', @@global.rpl_semi_sync_master_wait_point) as settings */
+                        ' rpl_semi_sync_master_wait_point=', @@global.rpl_semi_sync_master_wait_point, ' ',
+                  (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
+                    where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
+                      'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
                  (select group_concat(variable_name, '=', variable_value separator ' ') from performance_schema.global_variables
                   where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
-                      'replica_net_timeout') or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings */""";
+                      'replica_net_timeout', 'super_read_only')
+                    or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
+                (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
+                  where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions'))
+                  as counters */""";
 
     /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
     private static final String MYSQL_GROUP =
@@ -82,6 +89,13 @@ final class StatusQueries {
                     "Do_DB", "Ignore_DB", "Do_Table", "Ignore_Table", "Wild_Do_Table", "Wild_Ignore_Table")
             .map("Replicate_"::concat)
             .toList();
+
+    /** The columns of the replication status that become {@link ServerStatus#settings}, with their keys. */
+    private static final Map<String, String> SOURCE_SETTINGS = Map.of(
+            "Slave_heartbeat_period", ServerStatus.HEARTBEAT_PERIOD,
+            "Connect_Retry", ServerStatus.CONNECT_RETRY,
+            "SQL_Delay", ServerStatus.DELAY,
+            "Last_SQL_Errno", ServerStatus.APPLIER_ERROR);
 
     private static final String POSTGRES_STATUS =
             """
@@ -202,7 +216,7 @@ final class StatusQueries {
         Map<String, String> settings = new HashMap<>();
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
-        for (String each : role.getOrDefault("settings", "").split(" ")) {
+        for (String each : (role.getOrDefault("settings", "") + " " + role.getOrDefault("counters", "")).split(" ")) {
             int end = each.indexOf('=');
             if (end > 0) {
                 settings.put(each.substring(0, end), each.substring(end + 1));
@@ -224,9 +238,13 @@ final class StatusQueries {
                         .map(StatusQueries::primary)
                         .toList()
                 : rows.stream().map(row -> mysqlSource(row, isMariaDb)).toList();
-        if (!rows.isEmpty() && rows.get(0).containsKey("Slave_heartbeat_period")) {
-            settings.put(ServerStatus.HEARTBEAT_PERIOD, rows.get(0).get("Slave_heartbeat_period"));
-        }
+        rows.stream()
+                .limit(1)
+                .forEach(row -> SOURCE_SETTINGS.forEach((column, key) -> {
+                    if (row.containsKey(column)) {
+                        settings.put(key, row.get(column));
+                    }
+                }));
         String log = role.getOrDefault("log", "0");
         String position = role.getOrDefault("position", "").replace("\n", "");
         return new ServerStatus(

@@ -1,12 +1,11 @@
 package io.heliograph.daemon.ha.control;
 
-import io.heliograph.command.AckState;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
-import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -31,11 +30,9 @@ import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
-import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Isolation;
-import io.heliograph.daemon.ha.rules.ReceiverRestarts;
-import io.heliograph.daemon.ha.rules.Reconcile;
 import io.heliograph.daemon.ha.rules.Replicas;
+import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.ServerNames;
@@ -52,10 +49,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.event.Level;
 
 /**
  * The failover side of one monitored MySQL cluster. On every node that has a login, it collects evidence and assesses the readiness. On the
@@ -69,8 +64,6 @@ final class ClusterController {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
     /** An older round says nothing about the master. */
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
-    /** When an intermediate master has been unreachable this long, its replicas are repointed to the master. */
-    private static final Duration ORPHAN_DELAY = Duration.ofSeconds(10);
 
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
     /** An older list of disabled events is not trusted; the failover delay is added. */
@@ -81,7 +74,8 @@ final class ClusterController {
     private static final Duration MISSING_PRIVILEGES_INTERVAL = Duration.ofSeconds(5);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
-    private static final Duration REPAIR_INTERVAL = Duration.ofSeconds(1);
+    /** Between two rounds while the probes show work, and the locked reads show none. */
+    private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
 
     /** This node's monitoring. */
     interface Probes {
@@ -133,7 +127,7 @@ final class ClusterController {
     private final HookSlot hookSlot;
     private final AdminLoop loop;
     private final LocalFence localFence;
-    private final ReceiverRestarts restarts = new ReceiverRestarts();
+    private final Reconciler reconciler;
     /** The servers on which the last check found privileges missing. */
     private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
 
@@ -152,6 +146,7 @@ final class ClusterController {
         this.hooks = settings.hooks();
         this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
+        this.reconciler = new Reconciler(alias, context, loop);
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning, settings.dataCentre());
     }
 
@@ -168,10 +163,19 @@ final class ClusterController {
                         .filter(status -> status.isWritable() && status.blockedWrites() == null)
                         .ifPresent(status -> tenure(cluster).lastWritable = status);
             }
+            if (server.equals(cluster.master().address())
+                    && result.value().state() == Outcome.State.OK
+                    && !cluster.isDemoting()) {
+                // the master can return, and die again, before the next monitoring round
+                tenure(cluster).deadStreak.observe(result, false);
+            }
             if (cluster.policy().maxDataLossMillis() > 0) {
                 observeForSelfFencing(cluster, server, result);
             }
-            result.value().result().ifPresent(status -> restarts.observe(cluster, server, result.with(status)));
+            result.value().result().ifPresent(status -> reconciler
+                    .memory()
+                    .observeProbe(
+                            cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
             refreshPrivileges(cluster, server, result.value());
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
@@ -210,6 +214,9 @@ final class ClusterController {
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
+        cluster()
+                .filter(each -> !each.roles().isProtected())
+                .ifPresent(each -> tenure(each).evidence.forgetLostSemiSync());
         RegisteredCluster cluster = cluster()
                 .filter(each -> context.isLeader() && each.needsReconciling() && !localFence.isDue())
                 .orElse(null);
@@ -230,11 +237,14 @@ final class ClusterController {
             return;
         }
         ClusterView view = ownView(cluster);
-        maintainSemiSync(cluster, view);
-        if (!loop.isRunning()
-                && (cluster.isReparenting()
-                        || dueFailover(cluster, view).isPresent()
-                        || !repairs(cluster, view).isEmpty())) {
+        endLostProtection(cluster);
+        if (loop.isRunning()) {
+            if (dueFailover(cluster, view).isPresent()) {
+                loop.hurry();
+            }
+        } else if (cluster.isReparenting()
+                || dueFailover(cluster, view).isPresent()
+                || reconciler.isDue(cluster, view)) {
             loop.start(view.servers().keySet().stream()
                     .filter(server ->
                             view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
@@ -293,7 +303,7 @@ final class ClusterController {
         return clusterIn(state).map(cluster -> {
             ClusterView view = ownView(cluster);
             RegisteredCluster settled =
-                    Reconcile.afterExclusions(cluster, view, context.now().millis());
+                    Assessment.settled(cluster, view, context.now().millis());
             Readiness readiness = readiness(state, settled).orElse(null);
             boolean isReachable = view.isReachable(cluster.master().address());
             List<Blocker> holds = holds(state);
@@ -311,7 +321,7 @@ final class ClusterController {
         });
     }
 
-    /** See {@link Forecast#holds}. A pause holds only a failover that has not run its hook, which the leader reports in the timeline. */
+    /** See {@link Forecast#holds}. A pause holds only a failover that has not run its hook, which the leader reports in the log. */
     private List<Blocker> holds(ReplicatedState state) {
         RegisteredCluster cluster =
                 clusterIn(state).filter(RegisteredCluster::isDemoting).orElse(null);
@@ -331,12 +341,10 @@ final class ClusterController {
     /** What the running reparent waits for before its master is writable, on any node; empty if it makes progress, or there is none. */
     Optional<Blocker> waitingFor() {
         return cluster()
+                .filter(RegisteredCluster::isChangingMaster)
                 .map(RegisteredCluster::reparentOrNull)
-                .filter(reparent ->
-                        reparent.phase() == Reparent.Phase.DEMOTING || reparent.phase() == Reparent.Phase.PROMOTING)
-                .flatMap(reparent -> reparent.timeline().stream().reduce((earlier, later) -> later))
-                .filter(step -> step.type() == Step.Type.BLOCKED)
-                .map(step -> Blocker.parse(step.text()));
+                .map(reparent -> reparent.progress().waitingFor())
+                .map(Blocker::of);
     }
 
     /** Empty unless this node has demoted the master, and still has no quorum. */
@@ -401,34 +409,38 @@ final class ClusterController {
         Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.isReachable(cluster.master().address()));
-        } else if (cluster.isReparenting()) {
-            List<Action.Run> repairs = phase(cluster) == Reparent.Phase.REPOINTING ? repairs(cluster, view) : List.of();
+            return;
+        }
+        ClusterView probed = ownView(cluster);
+        Roles roles = reconciler.begin(cluster, reads.with(view), probed);
+        recallDisabledEvents(cluster);
+        if (cluster.isReparenting()) {
             Execution current = execution(cluster);
-            Assessment assessment = assess(context.state(), cluster, ownView(cluster));
+            Assessment assessment = assess(context.state(), cluster, probed);
             current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), reads.with(view)));
             current.attempt().setObservations(observations(cluster));
-            current.round(
-                    new Round(
-                            cluster,
-                            reads.with(view),
-                            current.attempt(),
-                            assessment.loss(),
-                            context.state(),
-                            tenure(cluster).deadStreak.holds(),
-                            context.now()),
-                    repairs);
+            current.round(new Round(
+                    cluster,
+                    reads.with(view),
+                    probed,
+                    roles,
+                    current.attempt(),
+                    assessment.loss(),
+                    context.state(),
+                    tenure(cluster).deadStreak.holds(),
+                    context.now()));
+            return;
+        }
+        List<Action> actions = roles.next();
+        if (!actions.isEmpty()) {
+            reconciler.round(cluster, actions);
+        } else if (dueFailover(cluster, probed).isPresent()) {
+            loop.sleep(RETRY_INTERVAL);
+        } else if (reconciler.isDue(cluster, probed)) {
+            // the periodic probes are behind, or a server has not responded to the admin login
+            loop.sleep(RECHECK_INTERVAL);
         } else {
-            List<Action.Run> repairs = repairs(cluster, view);
-            ClusterView probed = ownView(cluster);
-            if (!repairs.isEmpty()) {
-                loop.act(cluster, repairs, this::repaired, () -> REPAIR_INTERVAL);
-            } else if (dueFailover(cluster, probed).isPresent()
-                    || !repairs(cluster, probed).isEmpty()) {
-                // the periodic probes are behind, or a server has not responded to the admin login
-                loop.sleep(RETRY_INTERVAL);
-            } else {
-                close();
-            }
+            close();
         }
     }
 
@@ -512,7 +524,8 @@ final class ClusterController {
                                 : cluster.semiSync(),
                         isAsynchronous,
                         List.of(),
-                        Replicas.stopped(cluster, view),
+                        Replicas.runningReceivers(cluster, view),
+                        Replicas.runningAppliers(view),
                         minimumGtids),
                 "automatic failover: " + cause);
     }
@@ -535,9 +548,7 @@ final class ClusterController {
         Sample<List<Report>> round = tenure(cluster).lastRound;
         boolean hasHook = hooks.contains(Hook.PRE_FAILOVER)
                 || (round != null && round.value().stream().anyMatch(Report::hasPreFailoverHook));
-        Reparent begun = hasHook && isMasterDead
-                ? failover.with(List.of(new Step(context.now().millis(), Step.Type.HOOK, Hooks.PRE_FAILOVER_REQUIRED)))
-                : failover;
+        Reparent begun = hasHook && isMasterDead ? failover.with(Reparent.Progress.NEEDS_PRE_FAILOVER) : failover;
         Command command = new Command.BeginReparent(
                 alias, cluster.revision().value(), begun, context.now().millis());
         loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
@@ -547,68 +558,34 @@ final class ClusterController {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         Execution current = execution;
         if (current == null || current.attempt().id() != reparent.id()) {
-            current = new Execution(context, loop, hookSlot, hooks, cluster);
+            current = new Execution(context, loop, reconciler, hookSlot, hooks, cluster);
             execution = current;
-            Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
-            Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
-            if (reparent.isFailover() && events != null && isFresh(events, EVENTS_TTL.plus(failoverDelay(cluster)))) {
-                current.attempt().setDisabledEvents(events.value());
-            }
         }
         return current;
     }
 
-    private List<Action.Run> repairs(RegisteredCluster cluster, ClusterView view) {
-        long millis = context.now().millis();
-        // during a pause, the operator may be rearranging the replicas
-        boolean isPaused = context.state().pausedUntil(cluster) > millis;
-        Predicate<HostPort> isDead = server -> !isPaused
-                && Optional.ofNullable(probes.report(alias).get(server))
-                        .filter(probe -> probe.isDown() && probe.sinceMillis() > ORPHAN_DELAY.toMillis())
-                        .isPresent();
-        return Stream.concat(
-                        Reconcile.repairs(cluster, view, isDead, millis).stream(),
-                        isPaused ? Stream.empty() : restarts.due(cluster, view, context.now()).stream())
-                .toList();
-    }
-
-    private void repaired(Action.Run run, Sample<? extends Outcome<?>> result) {
-        if (run.operation() instanceof Operation.StartReceiver) {
-            restarts.attempted(run.server(), result.received());
-            String receiver =
-                    "the receiver of " + run.server() + " in " + alias + ", which had used up its attempts to connect";
-            context.log(
-                    Level.WARN,
-                    result.value().state() == Outcome.State.OK
-                            ? "Restarted " + receiver
-                            : "Cannot restart " + receiver + ": "
-                                    + result.value().message());
-        }
-    }
-
-    /** Records in the log what the next failover needs to know about semi-sync, or that it cannot rely on it. */
-    private void maintainSemiSync(RegisteredCluster cluster, ClusterView view) {
-        if (cluster.policy().isSuspended()) {
-            tenure(cluster).evidence.forgetLostSemiSync();
-        }
-        boolean isSettled = !cluster.isDemoting() && phase(cluster) != Reparent.Phase.PROMOTING;
-        boolean isLossless = cluster.policy().semiSync().requiredAcks() > 0;
-        if (isCommitting
-                || !isSettled
-                || (!isLossless && cluster.acks().restarting().isEmpty())) {
+    /** After a failover, the old master may never say which of its events were disabled. */
+    private void recallDisabledEvents(RegisteredCluster cluster) {
+        Reparent reparent = cluster.reparentOrNull();
+        if (reparent == null || !reparent.isFailover()) {
             return;
         }
+        Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
+        Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
+        if (events != null && isFresh(events, EVENTS_TTL.plus(failoverDelay(cluster)))) {
+            reconciler.memory().setDisabledEvents(events.value());
+        }
+    }
+
+    /** {@link Roles} does the same, but needs the admin login, which a master without free connections refuses. */
+    private void endLostProtection(RegisteredCluster cluster) {
         Evidence evidence = tenure(cluster).evidence;
-        AckState acks =
-                Reconcile.ackState(cluster, view, evidence, context.now().millis());
-        if (isLossless && evidence.mustSuspend()) {
-            context.log(
-                    Level.WARN,
-                    "Automatic failover of " + alias + " suspended: commits on "
-                            + cluster.master().address() + " no longer wait for enough semi-sync ACKs");
-            commit(new Command.SuspendFailover(alias));
-        } else if (!acks.equals(cluster.acks())) {
-            commit(new Command.SetAckState(alias, cluster.revision().value(), acks));
+        if (evidence.mustEndProtection()
+                && cluster.roles().isProtected()
+                && !cluster.isChangingMaster()
+                && !isCommitting) {
+            commit(new Command.SetRoleState(
+                    alias, cluster.revision().value(), cluster.roles().unprotected()));
         }
     }
 
@@ -620,8 +597,7 @@ final class ClusterController {
     // ---- evidence
 
     private Assessment assess(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
-        boolean hasLostSemiSync =
-                cluster.policy().isAutomatic() && tenure(cluster).evidence.hasLostSemiSync();
+        boolean hasLostSemiSync = tenure(cluster).evidence.hasLostSemiSync();
         List<MasterEvidence> evidence = evidence(cluster, view);
         Sample<List<Report>> round = tenure(cluster).lastRound;
         boolean isReachable = view.isReachable(cluster.master().address());
@@ -683,6 +659,7 @@ final class ClusterController {
         Moment last = current.eventsQueried;
         if (cluster.policy().isAutomatic()
                 && !cluster.isReparenting()
+                && !cluster.roles().has(current.master, RoleState.Flag.ENABLE_EVENTS)
                 && (last == null || context.moment().isAfter(last.plus(EVENTS_INTERVAL)))) {
             current.eventsQueried = context.moment();
             context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()

@@ -7,30 +7,31 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.Attempt;
 import io.heliograph.daemon.ha.rules.DataLoss;
-import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -42,13 +43,14 @@ final class Execution {
 
     private static final Duration PEER_POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
-    /** A server can be down for weeks before it is repointed. */
-    private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(1);
+    /** While the master is writable. */
+    private static final Duration REPOINTING_INTERVAL = Duration.ofMillis(200);
     /** A shorter wait is ordinary progress, and is not recorded. */
     private static final Duration BLOCKED_AFTER = Duration.ofSeconds(2);
 
     private final Context context;
     private final AdminLoop loop;
+    private final Reconciler reconciler;
     private final HookSlot hookSlot;
     private final Attempt attempt;
     private final String alias;
@@ -59,7 +61,7 @@ final class Execution {
     private final Map<HostPort, Operation<?>> lastOperations = new HashMap<>();
 
     private Streak blocked = new Streak();
-    /** The timeline does not end with a blocker, although the master is not replaced yet. */
+    /** The nodes show no blocker, although the master is not replaced yet. */
     private final Streak unexplained = new Streak();
 
     private String blocker = "";
@@ -67,15 +69,32 @@ final class Execution {
     private String fencing = "";
 
     private boolean hasRecordedBlocker;
+    private boolean isRecording;
+    /** What the other nodes are to show; null while the reparent makes progress. */
+    private @Nullable Blocker waitingFor;
+
+    /** The servers that this leader has repointed, and has not seen connected yet. */
+    private final Map<HostPort, HostPort> connecting = new LinkedHashMap<>();
+
     private @Nullable Moment promotedAt;
 
-    Execution(Context context, AdminLoop loop, HookSlot hookSlot, Set<Hook> hooks, RegisteredCluster cluster) {
+    Execution(
+            Context context,
+            AdminLoop loop,
+            Reconciler reconciler,
+            HookSlot hookSlot,
+            Set<Hook> hooks,
+            RegisteredCluster cluster) {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         this.context = context;
         this.loop = loop;
+        this.reconciler = reconciler;
         this.hookSlot = hookSlot;
         this.attempt = new Attempt(reparent.id(), context.moment(), hooks);
         this.alias = cluster.alias();
+        this.waitingFor = Optional.ofNullable(reparent.progress().waitingFor())
+                .map(Blocker::of)
+                .orElse(null);
         this.title = (reparent.isFailover() ? "Failover of " : "Switchover of ") + alias;
         context.log(
                 Level.INFO,
@@ -87,10 +106,7 @@ final class Execution {
         return attempt;
     }
 
-    /**
-     * @param repairs operations for servers that the reparent leaves alone in this round
-     */
-    void round(Round round, List<Action.Run> repairs) {
+    void round(Round round) {
         RegisteredCluster cluster = round.cluster();
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         attempt.setBeingFenced(cluster.monitoring().orElseThrow().servers().stream()
@@ -98,15 +114,14 @@ final class Execution {
                 .findFirst()
                 .orElse(null));
         List<Action> actions = round.next();
-        List<Action.Run> runs = new ArrayList<>();
-        actions.stream()
+        noteConnected(round.sample().value());
+        if (reconciler.perform(cluster, actions)) {
+            return;
+        }
+        List<Action.Run> runs = actions.stream()
                 .filter(Action.Run.class::isInstance)
                 .map(Action.Run.class::cast)
-                .forEach(runs::add);
-        repairs.stream()
-                .filter(repair -> runs.stream().noneMatch(run -> run.server().equals(repair.server())))
-                .toList()
-                .forEach(runs::add);
+                .toList();
         noteBlocker(round, actions, runs);
 
         for (Action action : actions) {
@@ -119,12 +134,6 @@ final class Execution {
             } else if (action instanceof Action.Enter enter) {
                 enter(reparent, enter);
                 return;
-            } else if (action instanceof Action.SuspendFailover) {
-                note(
-                        Step.Type.BLOCKED,
-                        "too few replicas send ACKs: automatic failover is suspended, and the master falls back to asynchronous replication");
-                loop.await(new Call.Commit(new Command.SuspendFailover(alias)), done -> {}, POLL_INTERVAL);
-                return;
             } else if (action instanceof Action.BlankKeys) {
                 Command blank = new Command.BlankMaster(
                         alias, cluster.revision().value(), context.now().millis());
@@ -136,20 +145,21 @@ final class Execution {
                     note(Step.Type.FENCED, fencing);
                 }
                 runHook(cluster, reparent, run);
-            } else if (action instanceof Action.ReadDisabledEvents) {
-                context.call(
-                        new Call.ReadDisabledEvents(reparent.from()),
-                        events -> events.value().result().ifPresent(attempt::setDisabledEvents));
             }
         }
-        if (!attempt.newlyFenced(reparent).isEmpty()
+        if (!progress(reparent).equals(reparent.progress())
                 || (!steps.isEmpty()
                         && (hasRecordedBlocker || hasUrgentStep() || reparent.phase() == Reparent.Phase.REPOINTING))) {
             recordSteps(reparent);
         }
+
         boolean isProgress = runs.stream().anyMatch(run -> !run.operation().equals(lastOperations.get(run.server())));
         runs.forEach(run -> lastOperations.put(run.server(), run.operation()));
-        loop.act(cluster, runs, this::completed, () -> isProgress ? Duration.ZERO : pause(reparent, runs));
+        loop.act(
+                cluster,
+                runs,
+                reconciler.completion().andThen(this::completed),
+                () -> isProgress ? Duration.ZERO : pause(reparent, runs));
     }
 
     private void runHook(RegisteredCluster cluster, Reparent reparent, Action.RunHook run) {
@@ -159,8 +169,9 @@ final class Execution {
                 failure -> {
                     attempt.hooks().completed(run, failure).ifPresent(text -> {
                         steps.add(new Step(context.now().millis(), Step.Type.HOOK, text));
+                        waitingFor = null;
                         context.log(failure.value().isEmpty() ? Level.INFO : Level.WARN, title + ", hook: " + text);
-                        blocker = ""; // the nodes show a blocker only while it is the last step
+                        blocker = ""; // the wait for the hook is over
                     });
                     loop.hurry();
                 });
@@ -173,18 +184,14 @@ final class Execution {
     private Duration pause(Reparent reparent, List<Action.Run> repeated) {
         Duration elapsed = attempt.elapsed(context.moment());
         if (reparent.phase() == Reparent.Phase.REPOINTING) {
-            return elapsed.compareTo(Attempt.TIMEOUT) < 0 && repeated.isEmpty()
-                    ? LONGEST_INTERVAL.dividedBy(5)
-                    : LONGEST_INTERVAL;
+            return repeated.isEmpty() ? REPOINTING_INTERVAL : RETRY_INTERVAL;
         }
         if (attempt.isWaitingForHook()
                 || repeated.stream().anyMatch(run -> !(run.operation() instanceof Operation.FindCommittingClient))) {
             return RETRY_INTERVAL;
         }
-        return Stream.of(POLL_INTERVAL, elapsed.dividedBy(100), RETRY_INTERVAL)
-                .sorted()
-                .toList()
-                .get(1);
+        Duration backoff = Collections.min(List.of(elapsed.dividedBy(100), RETRY_INTERVAL));
+        return Collections.max(List.of(POLL_INTERVAL, backoff));
     }
 
     private void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
@@ -200,8 +207,27 @@ final class Execution {
         } else if (run.operation() instanceof Operation.Promote) {
             promotedAt = result.received();
         } else if (run.operation() instanceof Operation.Repoint repoint) {
-            note(Step.Type.REPOINTED, run.server() + " replicates from " + repoint.source());
+            connecting.put(run.server(), repoint.source());
         }
+    }
+
+    /** A receiver that has been started can still fail to log in. */
+    private void noteConnected(ClusterView view) {
+        for (HostPort server : List.copyOf(connecting.keySet())) {
+            ProbeResult replica = view.get(server);
+            if (replica.receiving() && Objects.equals(replica.source(), connecting.get(server))) {
+                note(Step.Type.REPOINTED, server + " replicates from " + connecting.remove(server));
+            }
+        }
+    }
+
+    private Reparent.Progress progress(Reparent reparent) {
+        Reparent.Progress hooks = attempt.hooks().progress(reparent);
+        return new Reparent.Progress(
+                hooks.needsPreFailover(),
+                hooks.hasPreFailoverSucceeded(),
+                hooks.postPromoteFailure(),
+                waitingFor == null ? null : waitingFor.toWait());
     }
 
     /** Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait, too. */
@@ -231,20 +257,14 @@ final class Execution {
             hasRecordedBlocker = false;
         }
         blocked.observe(round.sample(), current.isPresent());
-        List<Step> timeline = steps.isEmpty()
-                ? Objects.requireNonNull(round.cluster().reparentOrNull()).timeline()
-                : steps;
-        unexplained.observe(
-                round.sample(),
-                round.cluster().isDemoting()
-                        && (timeline.isEmpty()
-                                || timeline.get(timeline.size() - 1).type() != Step.Type.BLOCKED));
+        unexplained.observe(round.sample(), round.cluster().isDemoting() && waitingFor == null);
         // blockers can alternate, so that none of them lasts
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
                 && current.filter(each -> !each.command().isEmpty()).isPresent();
         if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {
             hasRecordedBlocker = true;
             note(Step.Type.BLOCKED, text);
+            waitingFor = current.orElseThrow();
         }
     }
 
@@ -283,10 +303,12 @@ final class Execution {
                 context.now().millis(),
                 0);
         loop.await(
-                new Call.Commit(new Command.PromoteMaster(reparent.id(), master, all)),
+                new Call.Commit(new Command.PromoteMaster(
+                        reparent.id(), master, publish.roles(), publish.hasOldMasterReturned(), all)),
                 done -> {
                     if (done.value()) {
                         steps.clear();
+                        waitingFor = null;
                         lastOperations.clear();
                         added.forEach(this::log);
                     }
@@ -304,26 +326,22 @@ final class Execution {
             all.add(new Step(
                     context.now().millisAt(Objects.requireNonNullElse(promotedAt, context.moment())),
                     Step.Type.PROMOTED,
-                    reparent.to() + " accepts writes"));
+                    enter.text()));
         } else {
-            all.add(new Step(context.now().millis(), Step.Type.COMPLETED, describeEnd(reparent.with(all), enter)));
+            all.add(new Step(context.now().millis(), Step.Type.COMPLETED, enter.text()));
         }
         Step entered = all.get(all.size() - 1);
         all.sort(Comparator.comparingLong(Step::time)); // replicas are repointed during the promotion
         int sent = steps.size();
         loop.await(
-                new Call.Commit(new Command.AdvanceReparent(
-                        alias,
-                        reparent.id(),
-                        enter.phase(),
-                        attempt.newlyFenced(reparent),
-                        enter.errantServers(),
-                        all)),
+                new Call.Commit(
+                        new Command.AdvanceReparent(alias, reparent.id(), enter.phase(), progress(reparent), all)),
                 done -> {
                     if (!done.value()) {
                         return;
                     }
                     steps.subList(0, Math.min(sent, steps.size())).clear();
+                    waitingFor = null;
                     log(entered);
                     if (enter.phase() == Reparent.Phase.REPOINTING
                             && !reparent.to().equals(reparent.from())) {
@@ -337,31 +355,18 @@ final class Execution {
                 Duration.ZERO);
     }
 
-    private static String describeEnd(Reparent reparent, Action.Enter enter) {
-        List<HostPort> stopped = reparent.baseline().stoppedReplicas().stream()
-                .filter(server -> !server.equals(reparent.to()))
-                .toList();
-        String servers = enter.errantServers().isEmpty()
-                ? (stopped.isEmpty() ? "all servers replicate from " : "all servers are repointed to ") + reparent.to()
-                : "errant transactions keep " + join(enter.errantServers()) + " from rejoining";
-        return servers
-                + (stopped.isEmpty() ? "" : "; replication stays stopped on " + join(stopped))
-                + Hooks.findStep(reparent, Hooks.POST_PROMOTE_FAILED)
-                        .map(text -> "; " + text)
-                        .orElse("");
-    }
-
-    private static String join(List<HostPort> servers) {
-        return servers.stream().map(HostPort::toString).collect(Collectors.joining(", "));
-    }
-
     private void recordSteps(Reparent reparent) {
+        if (isRecording) {
+            return;
+        }
+        isRecording = true;
         List<Step> taken = List.copyOf(steps);
         steps.clear();
         context.call(
-                new Call.Commit(new Command.AdvanceReparent(
-                        alias, reparent.id(), reparent.phase(), attempt.newlyFenced(reparent), List.of(), taken)),
+                new Call.Commit(
+                        new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), progress(reparent), taken)),
                 done -> {
+                    isRecording = false;
                     if (!done.value()) {
                         steps.addAll(0, taken); // the state machine drops a step that it has already
                     }
@@ -373,6 +378,7 @@ final class Execution {
     }
 
     private void note(Step step) {
+        waitingFor = null;
         steps.add(step);
         log(step);
     }

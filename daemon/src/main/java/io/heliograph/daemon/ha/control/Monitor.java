@@ -4,7 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -401,11 +401,10 @@ final class Monitor {
         Map<HostPort, ServerStatus> before = PromotionDetector.knownFromLog(cluster);
         Map<HostPort, ServerStatus> known =
                 PromotionDetector.nextKnown(cluster.master().address(), before, view);
-        Reparent reparent = cluster.reparentOrNull();
-        if (cluster.isReparenting() && reparent != null && before.containsKey(reparent.from())) {
-            // until the old master rejoins, another server may get its address
-            known.putIfAbsent(reparent.from(), Objects.requireNonNull(before.get(reparent.from())));
-        }
+        // until an old master rejoins, another server may get its address
+        cluster.roles().all(RoleState.Flag.REPLACED).stream()
+                .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
+                .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         Verdict verdict = diagnose(progress, before, known, view);
         progress.set(Diagnosis.of(cluster, verdict, view, context.now().millis()));
         if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
@@ -474,20 +473,16 @@ final class Monitor {
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
-        Reparent reparent = cluster.reparentOrNull();
-        return reparent != null
-                && cluster.isReparenting()
-                && view.get(server).server().run().equals(reparent.unfenced().get(server));
+        return cluster.roles().has(server, RoleState.Flag.UNFENCED)
+                && view.get(server)
+                        .server()
+                        .run()
+                        .equals(cluster.roles().of(server).run());
     }
 
-    /** Monitored servers that the last reparent could not repoint, because they have errant transactions. */
+    /** Servers that could not be repointed, because they have errant transactions. */
     private static List<HostPort> errantServers(RegisteredCluster cluster) {
-        Reparent reparent = cluster.reparentOrNull();
-        return reparent == null || reparent.phase() != Reparent.Phase.DONE
-                ? List.of()
-                : reparent.errantServers().stream()
-                        .filter(cluster.monitoring().orElseThrow().servers()::contains)
-                        .toList();
+        return cluster.roles().all(RoleState.Flag.ERRANT);
     }
 
     /** The errant transactions of a former master; null if it has none, and has rejoined. */

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -310,7 +311,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private void addIfDue(Cluster cluster, Target target, List<DueProbe> due) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
         // with thousands of clusters, the replicas' interval grows like the masters'
-        long normal = isMaster
+        // a replaced master may accept writes as soon as it returns
+        long normal = isMaster || cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED)
                 ? MASTER_INTERVAL.toNanos()
                 : cluster.isStable()
                         ? Math.min(MAX_REPLICA_INTERVAL.toNanos(), replicaIntervalNanos * turns / TURNS)

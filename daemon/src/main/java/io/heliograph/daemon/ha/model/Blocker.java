@@ -1,9 +1,11 @@
 package io.heliograph.daemon.ha.model;
 
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +29,18 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         return command.isEmpty() ? message : message + RUN + command;
     }
 
-    /** Reads the {@link #text} of a blocker from a timeline. */
-    public static Blocker parse(String text) {
-        int at = text.lastIndexOf(RUN + "heliograph ");
-        return at < 0
-                ? new Blocker(Kind.WAITING, text)
-                : new Blocker(Kind.WAITING, null, text.substring(0, at), text.substring(at + RUN.length()));
+    /** The blocker that the log has recorded for a running reparent. A name from a newer version counts as {@link Kind#WAITING}. */
+    public static Blocker of(Reparent.Wait wait) {
+        Kind kind = Arrays.stream(Kind.values())
+                .filter(each -> each.text().equals(wait.name()))
+                .findFirst()
+                .orElse(Kind.WAITING);
+        return new Blocker(kind, wait.server(), wait.message(), wait.command());
+    }
+
+    /** The form for the log. */
+    public Reparent.Wait toWait() {
+        return new Reparent.Wait(kind.text(), server, message, command);
     }
 
     /** Describes the end of a pause, maintenance or cooldown, given in milliseconds since 1970: "until 2026-01-01T06:43:00Z". */
@@ -55,7 +63,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         NO_QUORUM(false),
         PAUSED(false),
         COOLDOWN(false),
-        SUSPENDED(false),
+        UNPROTECTED(false),
         HOOK_VETO(true),
         ASYNCHRONOUS(false),
         SPLIT_BRAIN(false),

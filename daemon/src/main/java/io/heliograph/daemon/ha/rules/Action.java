@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -19,16 +20,25 @@ public sealed interface Action {
      *
      * @param reason for the history
      * @param steps for the timeline
+     * @param roles see {@link io.heliograph.command.Command.PromoteMaster}, also for {@code hasOldMasterReturned}
      */
-    record Publish(HostPort server, String reason, List<Step> steps) implements Action {}
+    record Publish(HostPort server, String reason, List<Step> steps, RoleState roles, boolean hasOldMasterReturned)
+            implements Action {}
 
-    record Enter(Reparent.Phase phase, List<HostPort> errantServers) implements Action {}
+    /** @param text for the timeline */
+    record Enter(Reparent.Phase phase, String text) implements Action {}
+
+    /** Commits a new state of the reconciler. No other action runs in that round. */
+    record Record(RoleState state) implements Action {}
+
+    /** Asks for another round soon, because something is about to change. */
+    record Poll() implements Action {}
 
     /** Asks every node to make the old master read-only, and whether its stores have blanked the keys. */
     record FenceThroughPeers() implements Action {}
 
     /** Reads the scheduled events that the operator had disabled on the old master. */
-    record ReadDisabledEvents() implements Action {}
+    record ReadDisabledEvents(HostPort server) implements Action {}
 
     /**
      * Starts a hook, unless one is running. The rules repeat this action until the hook has ended.
@@ -39,8 +49,6 @@ public sealed interface Action {
 
     /** Empties the keys, which a failover postpones while a hook may veto it. */
     record BlankKeys() implements Action {}
-
-    record SuspendFailover() implements Action {}
 
     record Wait(Blocker blocker) implements Action {}
 }

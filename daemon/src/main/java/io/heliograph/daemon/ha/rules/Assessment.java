@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -79,6 +81,7 @@ public record Assessment(
         List<HostPort> listed = candidates.withFewestDrawbacks(safe);
         HostPort best = ranking.best(listed).orElseThrow();
         List<String> warnings = warnings(candidates, safe);
+        forecast(best).ifPresent(warnings::add);
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
                 best, ranking.reason(best, listed), listed, cluster.policy().maxDataLossMillis(), warnings);
@@ -107,22 +110,19 @@ public record Assessment(
 
     /** What the operator has asked for, and the cooldown. */
     private List<Blocker> restrictions() {
-        String alias = cluster.alias();
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.isDemoting()) {
             blockers.add(new Blocker(Blocker.Kind.WAITING, "a switchover or failover is running"));
         }
-        if (cluster.policy().isSuspended() || hasLostSemiSync) {
-            blockers.add(new Blocker(
-                    Blocker.Kind.SUSPENDED,
-                    master(),
-                    "automatic failover is suspended, because commits stopped waiting for enough semi-sync ACKs",
-                    isMasterAlive()
-                            ? "heliograph cluster configure " + alias + " --auto-failover"
-                            : Replicas.force(cluster)));
+        if (hasLostSemiSync && cluster.roles().isProtected()) {
+            blockers.add(unprotected(cluster, isMasterAlive()));
         }
+
         pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
-        blockers.addAll(protectionOfMaster(cluster, millis));
+        protectionOfMaster(cluster, millis).stream()
+                .map(blocker ->
+                        blocker.kind() == Blocker.Kind.UNPROTECTED ? unprotected(cluster, isMasterAlive()) : blocker)
+                .forEach(blockers::add);
         return blockers;
     }
 
@@ -147,6 +147,12 @@ public record Assessment(
         HostPort master = cluster.master().address();
         FailoverRestrictions restrictions = cluster.restrictions();
         List<Blocker> blockers = new ArrayList<>();
+        Reparent running = cluster.isDemoting() ? cluster.reparentOrNull() : null;
+        boolean reliesOnAcks = cluster.policy().isLossless()
+                || (running != null && running.semiSync().requiredAcks() > 0);
+        if (reliesOnAcks && !cluster.roles().isProtected()) {
+            blockers.add(unprotected(cluster, false));
+        }
         if (cluster.isInMaintenance(master, millis)) {
             blockers.add(new Blocker(
                     Blocker.Kind.MAINTENANCE,
@@ -162,6 +168,23 @@ public record Assessment(
                     "heliograph acknowledge " + cluster.alias()));
         }
         return blockers;
+    }
+
+    private static Blocker unprotected(RegisteredCluster cluster, boolean isMasterAlive) {
+        HostPort master = cluster.master().address();
+        return new Blocker(
+                Blocker.Kind.UNPROTECTED,
+                master,
+                cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
+                        ? master + " commits without semi-sync ACKs, and has the only copy of its newest writes"
+                        : "the semi-sync replicas are not known to have every write that " + master
+                                + " has acknowledged",
+                isMasterAlive ? "" : Replicas.force(cluster));
+    }
+
+    /** Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only. */
+    public static RegisteredCluster settled(RegisteredCluster cluster, ClusterView view, long millis) {
+        return SemiSyncSet.settled(cluster, view, millis);
     }
 
     private List<Blocker> noCandidate(Candidates candidates) {
@@ -286,15 +309,26 @@ public record Assessment(
                 : Optional.empty();
     }
 
+    /** Whether an unreachable member leaves the semi-sync set only if the operator declares it stopped. */
+    private static boolean needsDeclaration(RegisteredCluster cluster, HostPort server, ProbeResult probe) {
+        return probe.isDown()
+                && !cluster.roles().has(server, RoleState.Flag.DECLARED_STOPPED)
+                && (probe.state() != ProbeResult.State.REFUSING
+                        || cluster.roles().has(server, RoleState.Flag.STARTS_WITH_ACKS));
+    }
+
     private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
         String command = isMasterAlive() ? "" : Replicas.force(cluster);
         if (!at(server).isReachable()) {
+            boolean needsDeclaration =
+                    needsVerification && isMasterAlive() && needsDeclaration(cluster, server, at(server));
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     server,
                     "the semi-sync replica " + server
-                            + " is unreachable, and could hold the only copy of an acknowledged write",
-                    command));
+                            + " is unreachable, and could hold the only copy of an acknowledged write"
+                            + (needsDeclaration ? ", unless you are sure that it is stopped" : ""),
+                    needsDeclaration ? "heliograph acknowledge " + cluster.alias() + " --stopped " + server : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {
             return Optional.of(new Blocker(
@@ -434,6 +468,32 @@ public record Assessment(
         return warnings;
     }
 
+    /** What would be wrong after this candidate had been promoted; empty if the cluster would still be protected. */
+    private Optional<String> forecast(HostPort candidate) {
+        List<HostPort> remaining = replicas()
+                .filter(server ->
+                        !server.equals(candidate) && at(server).server().isReplicating())
+                .toList();
+        if (isAsynchronous()) {
+            return remaining.isEmpty()
+                    ? Optional.of("after the failover, " + candidate + " would have no replica")
+                    : Optional.empty();
+        }
+        long acks = remaining.stream()
+                .filter(server -> cluster.policy().isAutomatic()
+                        ? cluster.roles().has(server, RoleState.Flag.MEMBER)
+                        : at(server).server().isSemiSyncReplica())
+                .count();
+        if (acks >= Math.max(1, cluster.semiSync().requiredAcks())) {
+            return Optional.empty();
+        }
+        return Optional.of("after the failover, too few replicas would send ACKs to " + candidate + ": "
+                + (cluster.policy().isStrict()
+                        ? "writes would block"
+                        : "it would commit alone, without automatic failover,")
+                + " until another one is back");
+    }
+
     private List<String> fencingWarnings() {
         List<String> warnings = new ArrayList<>();
         String dataCentre = Isolation.dataCentreOfMaster(cluster);
@@ -461,11 +521,15 @@ public record Assessment(
                 && at(server).isReachable()
                 && cluster.isInMaintenance(server, millis)
                 && cluster.semiSync().servers().contains(server)
-                && !Reconcile.canSpare(cluster, view, server, millis);
+                && !SemiSyncSet.hasReplacement(cluster, view, server, millis);
     }
 
-    private static String stoppingBlocksWrites(HostPort server) {
-        return "stopping " + server + " will block writes: too few other replicas send semi-sync ACKs";
+    private String stoppingBlocksWrites(HostPort server) {
+        return "stopping " + server + " will block writes"
+                + (cluster.policy().isStrict()
+                        ? ""
+                        : " for " + SemiSyncSet.ACK_TIMEOUT.toSeconds() + " s, and end the protection")
+                + ": too few other replicas send semi-sync ACKs";
     }
 
     private HostPort master() {

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -12,8 +11,6 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -37,13 +34,8 @@ public final class Attempt {
     final Streak fencingThroughPeers = new Streak();
     /** No reachable replica receives from the old master. */
     final Streak receiversStopped = new Streak();
-    /** Too few replicas acknowledge the commits of the new master. */
-    final Streak lacksAcks = new Streak();
-    /** Every server replicates from the new master. */
-    final Streak repointed = new Streak();
-
-    /** The {@link Reparent#unfenced} masters that this leader has seen read-only. */
-    final Set<HostPort> fenced = new HashSet<>();
+    /** The reparent is in the phase {@code REPOINTING}. */
+    final Streak repointing = new Streak();
 
     /** The old master's GTID set after a marker transaction. */
     @Nullable
@@ -51,14 +43,6 @@ public final class Attempt {
     /** The old master's GTID set when it was first seen read-only. */
     @Nullable
     GtidSet demotedGtids;
-    /** The new master's GTID set when it was first seen writable. */
-    @Nullable
-    GtidSet promotedGtids;
-
-    /** The events that were disabled on the old master. */
-    @Nullable
-    Set<String> disabledEvents;
-
     /** Why the switchover must roll back; empty if it need not. */
     String rollbackCause = "";
     /** What the peers have not fenced yet; empty for nothing. */
@@ -77,7 +61,6 @@ public final class Attempt {
     Candidates.Observations observations = Candidates.Observations.NONE;
 
     int clientChecks;
-    boolean hasEnabledEvents;
 
     private final long id;
     private final Hooks hooks;
@@ -104,11 +87,6 @@ public final class Attempt {
 
     public long id() {
         return id;
-    }
-
-    /** The masters that this leader has seen read-only, but that the log still lists as unfenced. */
-    public List<HostPort> newlyFenced(Reparent reparent) {
-        return fenced.stream().filter(reparent.unfenced()::containsKey).toList();
     }
 
     /** Time since this leader began or resumed the reparent, without the waits for hooks, which have their own timeout. */
@@ -146,8 +124,7 @@ public final class Attempt {
         errors.remove(run.server());
         if (operation instanceof Operation.WriteMarker) {
             marker = (GtidSet) value;
-        } else if (operation instanceof Operation.EnableEvents) {
-            hasEnabledEvents = (Boolean) value;
+
         } else if (operation instanceof Operation.Demote) {
             clientChecks = 1;
         } else if (operation instanceof Operation.FindCommittingClient) {
@@ -193,10 +170,6 @@ public final class Attempt {
 
     public void setObservations(Candidates.Observations latest) {
         observations = latest;
-    }
-
-    public void setDisabledEvents(Set<String> events) {
-        disabledEvents = events;
     }
 
     public void waitsFor(Blocker blocker) {

@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
-import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
@@ -228,7 +227,16 @@ public final class Candidates {
 
     /** Whether {@code failover --force} accepts a server that the operator names. Otherwise its relay log is of no use. */
     boolean canBeForced(HostPort server) {
-        return view.isReachable(server) && view.get(server).server().isPromotable();
+        return hasUsableRelayLog(view.get(server));
+    }
+
+    /** Whether a server applies all that it receives, at once, and writes it to its own binary log. */
+    static boolean hasUsableRelayLog(ProbeResult replica) {
+        return replica.isReachable() && replica.server().isPromotable();
+    }
+
+    static boolean isNoPromote(RegisteredCluster cluster, HostPort server) {
+        return cluster.policy().noPromote().contains(server);
     }
 
     boolean has(HostPort server, Kind blocker) {
@@ -421,8 +429,7 @@ public final class Candidates {
      * yet, the master before it and its replicas hold the acknowledged transactions instead.
      */
     private boolean wasBelowMaster(HostPort server) {
-        Reparent last = cluster.reparentOrNull();
-        List<HostPort> earlier = last == null ? List.of() : last.unfinishedMasters();
+        List<HostPort> earlier = cluster.unfinishedMasters();
         boolean hasReplicas = view.isReachable(master) || view.results().anyMatch(each -> master.equals(each.source()));
         HostPort top = hasReplicas || earlier.isEmpty() ? master : earlier.get(0);
         if (Replicas.isDownstreamOf(server, top, view)) {

@@ -12,14 +12,12 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -115,31 +113,11 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         }
         Condition condition = verdict.condition();
         String advice = condition.advice(alias, server);
-        if (advice.endsWith("--remove-server " + server)) {
-            advice += removalOptions(cluster, server, view, millis);
+        boolean advisesRemoval = condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS;
+        if (advisesRemoval && cluster.monitoring().orElseThrow().servers().size() <= 2) {
+            advice += " --server REPLACEMENT, because a monitored cluster needs two servers";
         }
         return new Diagnosis(verdict, master, advice, command(cluster, condition, server, view, millis));
-    }
-
-    /** What {@code --remove-server} needs in addition, so that it is not refused; empty for nothing. */
-    private static String removalOptions(RegisteredCluster cluster, HostPort server, ClusterView view, long millis) {
-        List<Candidate> others = Candidates.forSwitchover(cluster, view, millis).all().stream()
-                .filter(each -> !each.server().equals(server)
-                        && !cluster.acks().excluded().contains(each.server()))
-                .toList();
-        long usable = others.stream()
-                .filter(each ->
-                        each.isEligible() || cluster.semiSync().servers().contains(each.server()))
-                .count();
-        if (cluster.monitoring().orElseThrow().servers().size() <= 2) {
-            return " --server REPLACEMENT, because a monitored cluster needs two servers";
-        }
-        boolean isEnough =
-                usable + cluster.acks().excluded().size() > cluster.semiSync().requiredAcks()
-                        && others.stream().allMatch(each -> each.condition() == Condition.NONE);
-        return isEnough || !cluster.policy().isAutomatic()
-                ? ""
-                : " --no-auto-failover, because the other replicas do not suffice for automatic failover";
     }
 
     private static String command(
@@ -152,7 +130,9 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
             case WRITES_BLOCKED -> Objects.requireNonNull(status.blockedWrites())
                                     .cause()
                             == Cause.SEMI_SYNC_ACK
-                    ? Condition.mysql(server, "set global rpl_semi_sync_" + role + "_enabled = 0")
+                    ? cluster.policy().isStrict() && cluster.policy().isLossless()
+                            ? "heliograph cluster configure " + cluster.alias() + " --no-strict"
+                            : Condition.mysql(server, "set global rpl_semi_sync_" + role + "_enabled = 0")
                     : Condition.DEAD_MASTER.command(cluster.alias(), server);
             case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
                     ? usual
@@ -240,9 +220,7 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                             : "automatic failover is on",
                     "");
         }
-        if ((policy.isAutomatic() || policy.isSuspended())
-                && MINOR.contains(condition)
-                && readiness instanceof Readiness.Blocked blocked) {
+        if (policy.isAutomatic() && MINOR.contains(condition) && readiness instanceof Readiness.Blocked blocked) {
             Blocker first = blocked.blockers().get(0);
             return first.message().startsWith("automatic failover is ")
                     ? new Diagnosis(

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What one node concludes from its own periodic probes of a cluster, for as long as the cluster has the same master. */
@@ -30,43 +32,12 @@ public final class Evidence {
     private static final Duration RESOLUTION = Duration.ofMillis(900);
     /** A replica was down before the master if the master responded this long after the replica first did not. */
     private static final Duration DOWN_BEFORE_MASTER = Duration.ofSeconds(2);
-    /** Time for a commit to show in the master's GTID set after its ACK was sent. */
-    private static final Duration COMMIT_DELAY = Duration.ofMillis(200);
-    /** Automatic failover is suspended when the master's commits have not waited for enough ACKs for this long. */
+    /** The leader records a cluster as unprotected when the master's commits have not waited for the right ACKs for this long. */
     private static final Duration SEMI_SYNC_GRACE = Duration.ofSeconds(2);
-
-    /** The restart of a receiver is over when it has run for this long. A single probe can predate the statement that stops it. */
-    private static final Duration RESTART_QUIET_PERIOD = Duration.ofSeconds(1);
-
-    /** A replica, for as long as its process, its semi-sync setting and its maintenance stay the same. */
-    private static final class Replica {
-        private final String run;
-        private final boolean sendsAcks;
-        /** A probe from before its maintenance does not show that its ACKs are still off. */
-        private final long maintenanceUntil;
-
-        /** Its receiver runs, although the log lists it as restarting. */
-        private final Streak restarted = new Streak();
-
-        private final Moment since;
-        /** The master's first position after {@link #since}. It includes every write that the replica acknowledged before. */
-        private @Nullable GtidSet checkpoint;
-
-        Replica(ServerStatus status, long maintenanceUntil, Moment since) {
-            this.maintenanceUntil = maintenanceUntil;
-            this.run = status.run();
-            this.sendsAcks = status.isSemiSyncReplica();
-            this.since = since;
-        }
-
-        boolean isUnchanged(ServerStatus status, long until) {
-            return run.equals(status.run()) && sendsAcks == status.isSemiSyncReplica() && maintenanceUntil == until;
-        }
-    }
 
     private final HostPort master;
     private final List<Sample<GtidSet>> positions = new ArrayList<>();
-    private final Map<HostPort, Replica> replicas = new HashMap<>();
+
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
     /** When each replica was first seen without a connection that could lead to the master. */
     private final Map<HostPort, Moment> detachedSince = new HashMap<>();
@@ -91,17 +62,6 @@ public final class Evidence {
                 unreachableSince.putIfAbsent(server, probe.received());
             } else {
                 unreachableSince.remove(server);
-            }
-            if (status != null) {
-                long until = cluster.restrictions().pausedUntil(server);
-                Replica replica = replicas.compute(
-                        server,
-                        (unused, known) -> known != null && known.isUnchanged(status, until)
-                                ? known
-                                : new Replica(status, until, probe.received()));
-                replica.restarted.observe(
-                        probe,
-                        status.isReplicating() && cluster.acks().restarting().contains(server));
             }
         } else if (probe.value().isDown()) {
             silent = silent == null ? probe.sent() : silent;
@@ -156,11 +116,15 @@ public final class Evidence {
         Duration retention = cluster.policy().maxDataLossMillis() > 0 ? RETENTION : Duration.ZERO;
         positions.removeIf(each -> probe.sent().isAfter(each.sent().plus(retention)));
         positions.add(probe.with(position));
-        replicas.values().stream()
-                .filter(replica -> replica.checkpoint == null && probe.sent().isAfter(replica.since.plus(COMMIT_DELAY)))
-                .forEach(replica -> replica.checkpoint = position);
+        RoleState roles = cluster.roles();
+        long known = Stream.concat(roles.members().stream(), roles.all(RoleState.Flag.DECLARED_STOPPED).stream())
+                .distinct()
+                .count();
         withoutSemiSync.observe(
-                probe, probe.value().fencingAcks() < cluster.policy().semiSync().requiredAcks());
+                probe,
+                roles.isProtected()
+                        && (!SemiSyncSet.waitsForAcks(probe.value(), cluster.policy())
+                                || probe.value().semiSyncClients() > known));
     }
 
     /**
@@ -187,31 +151,17 @@ public final class Evidence {
                 selfFencing);
     }
 
-    /** Whether the master's commits did not wait for enough ACKs in its last probe. */
+    /** Whether, in its last probe, the master's commits did not wait for enough ACKs, or a server outside the set could send them. */
     public boolean hasLostSemiSync() {
         return withoutSemiSync.holds();
     }
 
-    /** Call while automatic failover is suspended: earlier probes must not suspend it again once the operator has repaired the master. */
+    /** Call while the cluster is not protected: earlier probes say nothing about the next time that it is. */
     public void forgetLostSemiSync() {
         withoutSemiSync = new Streak();
     }
 
-    public boolean mustSuspend() {
+    public boolean mustEndProtection() {
         return withoutSemiSync.heldFor(SEMI_SYNC_GRACE);
-    }
-
-    /** Whether the leader's restart of this replica's receiver is over. */
-    boolean isReceiverRestartOver(HostPort server) {
-        Replica replica = replicas.get(server);
-        return replica != null && replica.restarted.heldFor(RESTART_QUIET_PERIOD);
-    }
-
-    /** A GTID set that includes every write that this replica acknowledged before its last restart or change of its semi-sync setting. */
-    Optional<GtidSet> checkpoint(RegisteredCluster cluster, HostPort server, ServerStatus status) {
-        return Optional.ofNullable(replicas.get(server))
-                .filter(replica ->
-                        replica.isUnchanged(status, cluster.restrictions().pausedUntil(server)))
-                .map(replica -> replica.checkpoint);
     }
 }

@@ -155,12 +155,20 @@ final class Failover {
     /** With semi-sync, this is what fences the old master: no commit gets its ACK any more. */
     private List<Action> stopReceivers() {
         List<Action> stops = reachableReplicas()
-                .filter(server ->
-                        Replicas.isReceiverStarted(round.at(server)) && !round.mayStayBelow(server, donors::contains))
+                .filter(server -> Replicas.isReceiverStarted(round.at(server)) && !mayStayBelow(server))
                 .flatMap(server -> stopReceiver(server).stream())
                 .toList();
         round.attempt().receiversStopped.observe(round.sample(), stops.isEmpty());
         return stops;
+    }
+
+    /** A candidate replicates from a donor only for a moment. */
+    private boolean mayStayBelow(HostPort server) {
+        HostPort source = round.at(server).source();
+        return source != null
+                && !donors.contains(source)
+                && Replicas.mayBeIntermediateMaster(cluster, source, server)
+                && Replicas.isReplica(round.at(source));
     }
 
     private List<Action> stopReceiver(HostPort server) {
@@ -191,18 +199,23 @@ final class Failover {
             return List.of();
         }
         return isAutomatic()
-                ? List.of(new Action.Publish(
+                ? round.publish(
                         master,
                         reparent.reason(),
                         List.of(round.step(
                                 Step.Type.CANDIDATE_CHOSEN,
-                                master + " is back with all transactions, and stays the master"))))
+                                master + " is back with all transactions, and stays the master")))
                 : round.rollBack(master + " has returned with all transactions, and stays the master");
     }
 
     private List<Action> checkMayReplaceMaster() {
+        // a master that has restarted, but has lost transactions, is as good as made writable again by a replica that
+        // has more
+        boolean hasReturned =
+                members.contains(master) && round.hasOldMasterReturnedFor(Objects.requireNonNullElse(chosen, master));
         return isAutomatic()
                 ? Assessment.protectionOfMaster(cluster, round.now().millis()).stream()
+                        .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
                         .<Action>map(Action.Wait::new)
                         .toList()
                 : List.of();
@@ -274,7 +287,8 @@ final class Failover {
                 () -> drain(donor),
                 () -> Round.run(
                         receiver,
-                        new Operation.Repoint(donor, round.at(receiver).errant(), false, true)));
+                        new Operation.Repoint(
+                                donor, round.at(receiver).errant(), Operation.Acks.UNCHANGED, true, true)));
     }
 
     private List<Action> drainCandidate() {
@@ -338,7 +352,7 @@ final class Failover {
         if (!loss.isEmpty()) {
             steps.add(round.step(Step.Type.DATA_LOSS, loss));
         }
-        return List.of(new Action.Publish(candidate, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps));
+        return round.publish(candidate, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps);
     }
 
     // ---- the choice
@@ -464,10 +478,11 @@ final class Failover {
                     .subtract(round.at(server).errant())
                     .subtract(promoted.retrieved()));
         }
-        // only with automatic failover do the nodes check that the master's commits keep waiting for ACKs
+        // only for a protected cluster do the nodes check that the master's commits keep waiting for ACKs
         boolean isProven = !mayLoseData()
                 && reparent.semiSync().requiredAcks() > 0
-                && (isAutomatic() || (cluster.policy().isAutomatic() && areSemiSyncReplicasVerified()));
+                && cluster.roles().isProtected()
+                && (isAutomatic() || areSemiSyncReplicasVerified());
         if (!lost.isEmpty()) {
             parts.add(candidate + " lacks at least " + lost.sizeText() + " of " + master + ": " + lost
                     + (isProven

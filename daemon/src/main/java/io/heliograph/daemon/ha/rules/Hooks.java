@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -12,22 +11,17 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The hooks of one {@link Attempt}: which one is due, and what its result means. The phases order them under any leader, because the
- * publication waits for the first two, and the phase {@code DONE} for the third. The timeline only saves the next leader a second run.
+ * publication waits for the first two, and the phase {@code DONE} for the third. The {@link Reparent.Progress} saves the next leader a second run.
  */
 public final class Hooks {
 
-    /** For the timeline of a failover that relies on the hook's fencing: a leader without that hook must not continue it. */
-    public static final String PRE_FAILOVER_REQUIRED = "pre-failover must succeed first";
-    /** The start of the step of a failed post-promote hook. */
-    public static final String POST_PROMOTE_FAILED = "post-promote failed";
-
-    private static final String PRE_FAILOVER_SUCCEEDED = "pre-failover succeeded";
     /** A hook that blocks a failover runs again after this time. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
@@ -54,18 +48,33 @@ public final class Hooks {
         if (previous != null && previous.failure.equals(failure.value())) {
             return Optional.empty();
         }
+        return Optional.of(describe(run, failure.value()));
+    }
+
+    private static String describe(Action.RunHook run, String failure) {
         String subject = run.hook() == Hook.PRE_FAILOVER ? "" : " for " + run.newMaster();
         String nextStep = run.hook() == Hook.POST_PROMOTE ? "; it is not repeated, so do its work by hand" : "";
-        return Optional.of(run.hook().text()
-                + (failure.value().isEmpty()
-                        ? " succeeded" + subject
-                        : " failed" + subject + ": " + failure.value() + nextStep));
+        return run.hook().text()
+                + (failure.isEmpty() ? " succeeded" + subject : " failed" + subject + ": " + failure + nextStep);
+    }
+
+    /** What the log and this leader know about the hooks of a reparent; it waits for nothing. */
+    public Reparent.Progress progress(Reparent reparent) {
+        Result postPromote = results.get(Hook.POST_PROMOTE);
+        return new Reparent.Progress(
+                reparent.progress().needsPreFailover(),
+                hasPreFailoverSucceeded(reparent),
+                postPromote == null
+                        ? reparent.progress().postPromoteFailure()
+                        : postPromote.failure.isEmpty() ? "" : describe(postPromote.run, postPromote.failure),
+                null);
     }
 
     /** Whether the pre-failover hook has exited with 0 in this reparent, under any leader. A failure that force overrides does not count. */
     boolean hasPreFailoverSucceeded(Reparent reparent) {
         Result result = results.get(Hook.PRE_FAILOVER);
-        return (result != null && result.failure.isEmpty()) || isInTimeline(reparent, PRE_FAILOVER_SUCCEEDED);
+        return (result != null && result.failure.isEmpty())
+                || reparent.progress().hasPreFailoverSucceeded();
     }
 
     boolean isConfigured(Hook hook) {
@@ -79,7 +88,8 @@ public final class Hooks {
      */
     List<Action> preFailover(Round round, @Nullable HostPort candidate) {
         Reparent reparent = round.reparent();
-        boolean isRequired = isConfigured(Hook.PRE_FAILOVER) || isInTimeline(reparent, PRE_FAILOVER_REQUIRED);
+        boolean isRequired =
+                isConfigured(Hook.PRE_FAILOVER) || reparent.progress().needsPreFailover();
         return isRequired && !hasPreFailoverSucceeded(reparent)
                 ? await(round, new Action.RunHook(Hook.PRE_FAILOVER, candidate))
                 : List.of();
@@ -96,7 +106,7 @@ public final class Hooks {
     /** Returns an empty list once the hook has ended, however it did. */
     List<Action> postPromote(Reparent reparent) {
         Hook hook = Hook.POST_PROMOTE;
-        return isConfigured(hook) && !results.containsKey(hook) && !isInTimeline(reparent, hook.text())
+        return isConfigured(hook) && progress(reparent).postPromoteFailure() == null
                 ? List.of(new Action.RunHook(hook, reparent.to()))
                 : List.of();
     }
@@ -117,8 +127,9 @@ public final class Hooks {
             return List.of(run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, name + " is running")));
         }
         String problem = name + " failed: " + result.failure;
-        // the command names the candidate, unless it is provisional
-        boolean isChosen = !isVeto || !reparent.to().equals(reparent.from());
+        // the command names the candidate, unless it is provisional, or would be refused by now
+        boolean isChosen = (!isVeto || !reparent.to().equals(reparent.from()))
+                && round.candidates().canBeForced(Objects.requireNonNull(run.newMaster()));
         String target = alias + (isChosen ? " --candidate " + run.newMaster() : "");
         if (!reparent.isFailover()) {
             return round.rollBack(problem + "; fix the hook, "
@@ -132,17 +143,5 @@ public final class Hooks {
             actions.add(run);
         }
         return actions;
-    }
-
-    private static boolean isInTimeline(Reparent reparent, String prefix) {
-        return findStep(reparent, prefix).isPresent();
-    }
-
-    /** Returns the text of the first hook step that starts with this prefix. */
-    public static Optional<String> findStep(Reparent reparent, String prefix) {
-        return reparent.timeline().stream()
-                .filter(step -> step.type() == Step.Type.HOOK && step.text().startsWith(prefix))
-                .map(Step::text)
-                .findFirst();
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
@@ -244,9 +245,7 @@ public final class Preflight {
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {
-            boolean isExempt = server.equals(from)
-                    || server.equals(to)
-                    || cluster.acks().excluded().contains(server);
+            boolean isExempt = server.equals(from) || server.equals(to) || hasNoLaterWrites(server);
             if (!statuses.containsKey(server) && !isExempt) {
                 block(
                         Kind.POSSIBLE_DATA_LOSS,
@@ -266,6 +265,13 @@ public final class Preflight {
                         "heliograph failover " + cluster.alias() + " --candidate " + to + " --force"));
             }
         }
+    }
+
+    /** Whether the log shows that a server has none of the master's writes alone. */
+    private boolean hasNoLaterWrites(HostPort server) {
+        RoleState roles = cluster.roles();
+        return !roles.has(server, RoleState.Flag.MEMBER)
+                && (roles.isProtected() || (roles.has(server, RoleState.Flag.REPLACED) && !cluster.isReparenting()));
     }
 
     /** Whether a replica has the transactions of the other server, or is still receiving them from the master. */
@@ -318,17 +324,18 @@ public final class Preflight {
                         semiSync,
                         cluster.policy().maxDataLossMillis() > 0 || semiSync.timeoutMillis() < ServerStatus.DAY_MILLIS,
                         request.isFailover() ? view.reachable() : List.of(),
-                        Replicas.stopped(cluster, view),
+                        Replicas.runningReceivers(cluster, view),
+                        Replicas.runningAppliers(view),
                         ""),
                 request.reason());
     }
 
     private SemiSync semiSync(HostPort to) {
         Reparent last = cluster.reparentOrNull();
-        if (last != null && (cluster.isDemoting() || last.phase() == Reparent.Phase.PROMOTING)) {
+        if (last != null && cluster.isChangingMaster()) {
             return last.baseline().semiSync(); // it has turned semi-sync off on the replicas
         }
-        if (cluster.policy().semiSync().requiredAcks() > 0) {
+        if (cluster.policy().isLossless()) {
             return cluster.semiSync();
         }
         ServerStatus master = status(from);

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
@@ -99,18 +100,49 @@ public final class Replicas {
                 .findFirst();
     }
 
-    /** Replicas that the operator has stopped, for {@link Reparent.Baseline}. Excludes those that an unfinished reparent has stopped. */
-    public static List<HostPort> stopped(RegisteredCluster cluster, ClusterView view) {
-        Reparent last = cluster.isReparenting() ? cluster.reparentOrNull() : null;
-        Predicate<HostPort> isStopped = server -> {
-            ProbeResult at = view.get(server);
-            return !at.server().sources().isEmpty() && !isReceiverStarted(at) && !isApplierRunning(at);
-        };
-        return last == null
-                ? view.reachable().stream().filter(isStopped).toList()
-                : last.baseline().stoppedReplicas().stream()
-                        .filter(server -> cluster.isDemoting() || !view.isReachable(server) || isStopped.test(server))
-                        .toList();
+    /** The {@link Reparent.Baseline#runningReceivers}. One that has ended with an error, or that an aborted failover has stopped, counts. */
+    public static List<HostPort> runningReceivers(RegisteredCluster cluster, ClusterView view) {
+        return view.reachable().stream()
+                .filter(server -> {
+                    ProbeResult replica = view.get(server);
+                    HostPort source = replica.source();
+                    return isReceiverStarted(replica)
+                            || (source != null
+                                    && isApplierRunning(replica)
+                                    && (!replica.server()
+                                                    .sources()
+                                                    .get(0)
+                                                    .error()
+                                                    .isEmpty()
+                                            || cluster.roles().has(source, RoleState.Flag.REPLACED)));
+                })
+                .toList();
+    }
+
+    /** The {@link Reparent.Baseline#runningAppliers}. One that has ended with an error counts. */
+    public static List<HostPort> runningAppliers(ClusterView view) {
+        return view.reachable().stream()
+                .filter(server -> isApplierRunning(view.get(server))
+                        || view.get(server).server().hasApplierError())
+                .toList();
+    }
+
+    /** Whether a server may keep this source through a reparent. A semi-sync replica never does: it must replicate from the master. */
+    static boolean mayBeIntermediateMaster(RegisteredCluster cluster, HostPort source, HostPort server) {
+        Reparent reparent = cluster.reparentOrNull();
+        boolean isOfReparent = reparent != null
+                && (source.equals(reparent.from())
+                        || reparent.earlierMasters().contains(source)
+                        || reparent.semiSync().servers().contains(server));
+        return !isOfReparent
+                && !source.equals(cluster.master().address())
+                && cluster.monitoring().orElseThrow().servers().contains(source)
+                && !cluster.policy().semiSync().servers().contains(server);
+    }
+
+    /** Whether a server is reachable and read-only, and has a source. */
+    static boolean isReplica(ProbeResult server) {
+        return server.isReachable() && !server.writable() && server.source() != null;
     }
 
     /**
@@ -119,17 +151,21 @@ public final class Replicas {
      * @param source has the timeout and the ACK count; null if the master did not wait for ACKs
      */
     public static SemiSync semiSync(RegisteredCluster cluster, ClusterView view, @Nullable ServerStatus source) {
-        // a running reparent has turned semi-sync off on the servers that it has not repointed yet
-        Reparent.Baseline running = cluster.isReparenting()
-                ? Objects.requireNonNull(cluster.reparentOrNull()).baseline()
-                : Reparent.Baseline.NONE;
+        RoleState roles = cluster.roles();
+        HostPort master = cluster.master().address();
+        Reparent.Baseline last = cluster.reparentOrNull() == null
+                ? Reparent.Baseline.NONE
+                : cluster.reparentOrNull().baseline();
         if (source == null) {
-            return running.isAsynchronous() ? running.semiSync() : SemiSync.NONE;
+            boolean isInherited = cluster.isReparenting() || roles.has(master, RoleState.Flag.ENABLE_SEMI_SYNC);
+            return isInherited && last.isAsynchronous() ? last.semiSync() : SemiSync.NONE;
         }
         return new SemiSync(
                 cluster.monitoring().orElseThrow().servers().stream()
-                        .filter(server -> server.equals(cluster.master().address())
-                                || running.semiSync().servers().contains(server)
+                        .filter(server -> server.equals(master)
+                                // a failover has turned its ACKs off
+                                || (roles.has(server, RoleState.Flag.REJOIN)
+                                        && last.semiSync().servers().contains(server))
                                 || view.get(server).server().isSemiSyncReplica())
                         .toList(),
                 source.requiredAcks(),
@@ -213,8 +249,9 @@ public final class Replicas {
         return "heliograph failover " + cluster.alias() + " --force";
     }
 
-    /** Whether a semi-sync replica still has every write that it acknowledged; see {@link AckState#verifiedRuns}. */
+    /** Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}. */
     static boolean isVerified(RegisteredCluster cluster, HostPort server, ProbeResult replica) {
-        return replica.server().run().equals(cluster.acks().verifiedRuns().get(server));
+        return replica.server().run().equals(cluster.roles().of(server).run())
+                && !cluster.roles().has(server, RoleState.Flag.UNVERIFIED);
     }
 }

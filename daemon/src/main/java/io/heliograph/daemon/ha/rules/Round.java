@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -23,12 +22,16 @@ import java.util.function.Supplier;
  * resumes where the previous one stopped.
  *
  * @param sample the servers, each read on the connection that holds its lock
+ * @param probes this node's periodic probes
+ * @param roles the reconciler, for the same reads
  * @param loss what is known about the last writes of the old master
  * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
  */
 public record Round(
         RegisteredCluster cluster,
         Sample<ClusterView> sample,
+        ClusterView probes,
+        Roles roles,
         Attempt attempt,
         DataLoss loss,
         ReplicatedState state,
@@ -38,30 +41,17 @@ public record Round(
     /** Returns the actions that are due. */
     public List<Action> next() {
         attempt.resumeClock(now.monotonic());
-        List<Action> actions = new ArrayList<>(fenceReplacedMasters());
+        List<Action> reconciling = roles.next();
+        if (reconciling.stream().anyMatch(Action.Record.class::isInstance)) {
+            return reconciling;
+        }
+        List<Action> actions = new ArrayList<>(reconciling);
         if (cluster.isDemoting()) {
             actions.addAll(reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next());
         } else {
-            actions.addAll(new Promotion(this).next());
+            actions.addAll(new Promotion(this).next(reconciling));
         }
         return actions.stream().distinct().toList();
-    }
-
-    /** Fences each replaced process that no leader has seen read-only. It is still writable from its time as the master, so that this is safe
-     * in every phase, even while an operator may be promoting a server by hand.
-     */
-    private List<Action> fenceReplacedMasters() {
-        List<Action> fences = new ArrayList<>();
-        for (HostPort server : view().reachable()) {
-            ProbeResult at = at(server);
-            String run = reparent().unfenced().get(server);
-            if (run != null && !at.writable()) {
-                attempt.fenced.add(server);
-            } else if (at.server().run().equals(run) && !attempt.fenced.contains(server)) {
-                fences.addAll(run(server, new Operation.Fence()));
-            }
-        }
-        return fences;
     }
 
     /** Returns the actions of the first phase that has any. */
@@ -138,32 +128,17 @@ public record Round(
     }
 
     List<Action> rollBack(String cause) {
-        return List.of(
-                new Action.Publish(reparent().from(), "aborted: " + cause, List.of(step(Step.Type.ABORTED, cause))));
+        return publish(reparent().from(), "aborted: " + cause, List.of(step(Step.Type.ABORTED, cause)));
     }
 
-    /**
-     * Whether a server can stay below its intermediate master. A semi-sync replica never does: it must replicate from the master.
-     *
-     * @param isDonor servers that a failover lets its candidate replicate from for a moment
-     */
-    boolean mayStayBelow(HostPort server, Predicate<HostPort> isDonor) {
-        HostPort source = at(server).source();
-        Reparent reparent = reparent();
-        if (source == null
-                || source.equals(cluster.master().address())
-                || source.equals(reparent.from())
-                || reparent.earlierMasters().contains(source)
-                || isDonor.test(source)
-                || reparent.semiSync().servers().contains(server)) {
-            return false;
-        }
-        return isReachable(source)
-                ? !at(source).writable() && at(source).source() != null
-                // it has missed this round, but is alive, and may be busy being repointed
-                : !cluster.isDemoting()
-                        && !hasTakenLongerThan(Attempt.TIMEOUT)
-                        && at(server).receiving()
-                        && servers().contains(source);
+    List<Action> publish(HostPort master, String reason, List<Step> steps) {
+        return List.of(new Action.Publish(
+                master, reason, steps, Publication.of(this, master), hasOldMasterReturnedFor(master)));
+    }
+
+    /** Whether the old master is back read-only, so that promoting this server loses nothing that keeping the old master would not. */
+    boolean hasOldMasterReturnedFor(HostPort candidate) {
+        ProbeResult old = at(reparent().from());
+        return old.isReachable() && !old.writable() && Replicas.contains(at(candidate), old);
     }
 }

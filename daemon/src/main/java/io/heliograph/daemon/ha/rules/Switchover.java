@@ -112,14 +112,14 @@ final class Switchover {
     }
 
     private List<Action> publishCandidate() {
-        return List.of(new Action.Publish(
+        return round.publish(
                 candidate,
                 round.reparent().reason(),
                 List.of(
                         round.fencedStep(),
                         round.step(
                                 Step.Type.CANDIDATE_CHOSEN,
-                                candidate + " has applied every transaction of " + master))));
+                                candidate + " has applied every transaction of " + master)));
     }
 
     private String abort() {

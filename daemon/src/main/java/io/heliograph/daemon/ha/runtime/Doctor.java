@@ -523,7 +523,7 @@ public final class Doctor {
             conclude(Need.SWITCHOVER, plan.problems(), "no blocker; would promote " + plan.candidate());
             List<String> problems = new ArrayList<>();
             planner.checkAutoFailover(cluster, connections, problems).forEach((server, variables) -> {
-                // while automatic failover is on, repeating the option changes no server
+                // the leader has not been able to set them
                 if (cluster.policy().isAutomatic()) {
                     add(server, Need.AUTO_FAILOVER, State.WARNING, "should have " + variables);
                 } else {
@@ -532,7 +532,7 @@ public final class Doctor {
             });
             String enable = "heliograph cluster configure " + cluster.alias() + " --auto-failover";
             conclude(Need.AUTO_FAILOVER, problems, cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
-            Readiness readiness = cluster.policy().isEnabled()
+            Readiness readiness = cluster.policy().isAutomatic()
                     ? topology.assess(cluster.alias()).orElse(null)
                     : null;
             if (readiness instanceof Readiness.Blocked blocked) {

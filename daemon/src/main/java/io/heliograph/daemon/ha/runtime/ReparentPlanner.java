@@ -17,10 +17,10 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
-import io.heliograph.daemon.ha.rules.FailoverSetup;
 import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.rules.SetupCheck;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -28,6 +28,8 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,12 +39,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Preflight checks for a switchover, a manual failover, and enabling automatic failover. They change no server's role or data, but can open
- * a temporary replication channel on the master, and write one no-op transaction there. Only {@link #enableAutoFailover} sets variables.
+ * a temporary replication channel on the master, and write one no-op transaction there.
  *
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
  */
@@ -58,8 +61,8 @@ public final class ReparentPlanner {
     /** How long a plan waits for the previous reparent to repoint the servers. */
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(3);
 
-    /** For the periodic probes to see changed settings, and for the leader to verify the semi-sync replicas. */
-    private static final Duration READINESS_TIMEOUT = Duration.ofSeconds(20);
+    /** For the leader to set the servers up, and for the periodic probes to see that. */
+    private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(20);
 
     private final @Nullable DatabaseProbe probe;
     private final Topology topology;
@@ -89,12 +92,11 @@ public final class ReparentPlanner {
 
     PreflightServers connect(RegisteredCluster cluster) {
         return new PreflightServers(
-                cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server, false), threads);
+                cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server), threads);
     }
 
-    private MySqlAdmin admin(RegisteredCluster cluster, HostPort server, boolean isLocking) {
-        return new MySqlAdmin(
-                server, Objects.requireNonNull(probe), isLocking, () -> replication.apply(cluster.alias()));
+    private MySqlAdmin admin(RegisteredCluster cluster, HostPort server) {
+        return new MySqlAdmin(server, Objects.requireNonNull(probe), false, () -> replication.apply(cluster.alias()));
     }
 
     /**
@@ -177,18 +179,39 @@ public final class ReparentPlanner {
         }
     }
 
+    /**
+     * Reads the servers of a monitored cluster for {@code heliograph rejoin}. A failed query is part of the view, and is not thrown.
+     *
+     * @return empty unless the cluster is MySQL or MariaDB, and this node has its admin and replication logins
+     */
+    public Optional<ClusterView> read(RegisteredCluster cluster) {
+        if (probe == null
+                || replication.apply(cluster.alias()) == null
+                || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
+            return Optional.empty();
+        }
+        try (PreflightServers servers = connect(cluster)) {
+            return Optional.of(view(cluster, servers));
+        }
+    }
+
+    private ClusterView view(RegisteredCluster cluster, PreflightServers servers) {
+        return Replicas.view(
+                cluster, ClusterView.Basis.PREFLIGHT, topology.names(cluster, servers.statuses()), servers.outcomes());
+    }
+
     private static Plan blocked(RegisteredCluster cluster, Kind kind, String message) {
         return new Plan(null, null, cluster.revision().value(), List.of(new Blocker(kind, message)), 0);
     }
 
     /**
-     * Checks the requirements of automatic failover, sets the dynamic variables that are missing, and commits the settings. Changes nothing
-     * unless every other requirement is met. After a change of a server, it waits until this node's readiness reflects that.
+     * Checks the requirements of automatic failover, and commits the settings if they are met. Then waits, for at most 20 s, until the leader
+     * has set the servers up. The outcome lists what has changed on them, and warns of what has not.
      *
      * @param cluster as it is now; may be unmonitored
      * @param next the requested settings, for MySQL or MariaDB; the servers determine their {@link FailoverPolicy#semiSync}
      * @param isForced whether to override ignorable blockers
-     * @param problems receives each unmet requirement, one line each; or, if a step fails, its cause and what was changed until then
+     * @param problems receives each unmet requirement, one line each
      * @return {@link WriteOutcome.Refused} if there are problems
      */
     public WriteOutcome enableAutoFailover(
@@ -206,10 +229,8 @@ public final class ReparentPlanner {
         }
         RegisteredCluster planned = planned(cluster, next);
         try (PreflightServers servers = connect(planned)) {
-            FailoverSetup setup = checkFailover(cluster, planned, next, isForced, servers, problems);
-            return setup == null || !problems.isEmpty()
-                    ? unmet
-                    : setUp(cluster, next, setup, servers, writes, problems);
+            SetupCheck setup = checkFailover(cluster, planned, next, isForced, servers, problems);
+            return setup == null || !problems.isEmpty() ? unmet : setUp(cluster, planned, next, setup, writes);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
             return unmet;
@@ -225,9 +246,8 @@ public final class ReparentPlanner {
             RegisteredCluster cluster, PreflightServers servers, List<String> problems) {
         ClusterSettings settings = cluster.settings().orElseThrow();
         try {
-            FailoverSetup setup =
-                    checkFailover(cluster, planned(cluster, settings), settings, false, servers, problems);
-            return setup == null ? Map.of() : setup.plannedSettings();
+            SetupCheck setup = checkFailover(cluster, planned(cluster, settings), settings, false, servers, problems);
+            return setup == null ? Map.of() : setup.missingSettings();
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
             return Map.of();
@@ -240,7 +260,7 @@ public final class ReparentPlanner {
     }
 
     /** Adds each problem that the setup cannot resolve. Returns null unless the master is writable, and is not being demoted. */
-    private @Nullable FailoverSetup checkFailover(
+    private @Nullable SetupCheck checkFailover(
             RegisteredCluster cluster,
             RegisteredCluster planned,
             ClusterSettings next,
@@ -251,17 +271,17 @@ public final class ReparentPlanner {
         Map<HostPort, ServerStatus> statuses = servers.statuses();
         HostPort master = cluster.master().address();
         List<HostPort> noPromote = next.policy().noPromote();
-        // their ACKs are off on purpose, and they may be stopped
-        List<HostPort> excluded = cluster.acks().excluded();
+        List<HostPort> accepted = next.servers().stream()
+                .filter(server -> !server.equals(master) && SetupCheck.isAccepted(cluster, next, server))
+                .toList();
         boolean isAsync = next.policy().maxDataLossMillis() > 0;
         boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
-        ClusterView view = Replicas.view(
-                planned, ClusterView.Basis.PREFLIGHT, topology.names(planned, statuses), servers.outcomes());
+        ClusterView view = view(planned, servers);
         // the policy outlasts every maintenance
         Candidates candidates = Candidates.forSwitchover(planned, view, Long.MAX_VALUE);
         for (HostPort address : next.servers()) {
             ServerStatus status = statuses.get(address);
-            if (excluded.contains(address)) {
+            if (accepted.contains(address)) {
                 continue;
             }
             if (status == null) {
@@ -287,7 +307,9 @@ public final class ReparentPlanner {
                 problems.add(missing.message(address));
             }
         }
-        if (isAsync && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
+        if (isAsync
+                && accepted.isEmpty()
+                && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
             problems.add("no replica can be promoted");
         }
         if (!view.isReachable(master)) {
@@ -298,11 +320,10 @@ public final class ReparentPlanner {
             problems.add(cluster.isDemoting() ? "a switchover or failover is running" : master + " is read-only");
             return null;
         }
-        FailoverSetup setup = new FailoverSetup(
-                cluster, next, view, servers.get(master).semiSyncReplicas(), state.get(), System.currentTimeMillis());
+        SetupCheck setup = new SetupCheck(cluster, next, view);
         problems.addAll(setup.problems());
         for (HostPort candidate : problems.isEmpty() ? candidates.eligible() : List.<HostPort>of()) {
-            if (!excluded.contains(candidate)) {
+            if (!accepted.contains(candidate)) {
                 testReplication(servers, master, candidate, false)
                         .ifPresent(blocker -> problems.add(blocker.message()));
             }
@@ -311,67 +332,73 @@ public final class ReparentPlanner {
     }
 
     private WriteOutcome setUp(
-            RegisteredCluster before,
+            RegisteredCluster cluster,
+            RegisteredCluster planned,
             ClusterSettings next,
-            FailoverSetup setup,
-            PreflightServers servers,
-            WriteService writes,
-            List<String> problems) {
-        RegisteredCluster cluster = before;
-        if (setup.hasSteps() && before.monitoring().isEmpty()) {
-            // the leader completes an interrupted restart only on a monitored server
-            ClusterSettings monitored =
-                    next.withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
-            WriteOutcome outcome = writes.configure(before, monitored);
-            if (!(outcome instanceof WriteOutcome.Committed)) {
-                return outcome;
+            SetupCheck check,
+            WriteService writes) {
+        WriteOutcome outcome = writes.configure(cluster, next.withPolicy(check.policy()));
+        if (!(outcome instanceof WriteOutcome.Committed done)) {
+            return outcome;
+        }
+        Map<HostPort, String> before = check.missingSettings();
+        // during a pause, or on a server in maintenance, the leader changes little
+        boolean isPaused = state.get().pausedUntil(cluster) > System.currentTimeMillis();
+        Predicate<HostPort> isAwaited =
+                server -> !isPaused && !cluster.isInMaintenance(server, System.currentTimeMillis());
+        boolean isFirst = !SetupCheck.isAccepted(cluster, next, cluster.master().address());
+        long end = System.nanoTime() + SETUP_TIMEOUT.toNanos();
+        Map<HostPort, String> missing = before;
+        while (System.nanoTime() < end
+                && missing.keySet().stream()
+                        .anyMatch(server ->
+                                isAwaited.test(server) && (isFirst || !SetupCheck.isAccepted(cluster, next, server)))) {
+            pause(Duration.ofMillis(200));
+            missing = stillMissing(planned, next.withPolicy(check.policy()), before);
+        }
+        if (isFirst) {
+            awaitReadiness(cluster.alias(), end);
+        }
+        List<String> changes = new ArrayList<>();
+        List<String> warnings = new ArrayList<>(check.warnings());
+        missing.forEach((server, settings) ->
+                warnings.add(server + " still needs " + settings + "; the leader sets that as soon as it safely can"));
+        for (HostPort server : before.keySet()) {
+            if (!missing.containsKey(server)) {
+                changes.add(server + ": set " + before.get(server));
             }
-            cluster = before.withMonitoring(new Monitoring(
-                            next.kind(), next.servers(), next.placement(), List.of(), List.of(), before.acks()))
-                    .withPolicy(monitored.policy());
         }
-        if (setup.hasSteps()) {
-            new SetupRunner(setup, servers, server -> admin(before, server, true), state, writes)
-                    .run(before.master().address());
-        }
-        long changedAt = System.nanoTime();
-        problems.addAll(setup.problems());
-        if (problems.isEmpty()) {
-            WriteOutcome outcome = writes.configure(cluster, next.withPolicy(setup.policy()));
-            if (outcome instanceof WriteOutcome.Committed done) {
-                if (!setup.changes().isEmpty()) {
-                    awaitReadiness(before.alias(), changedAt);
-                }
-                return done.withServerChanges(setup.changes()).with(setup.warnings());
-            } else if (setup.changes().isEmpty()) {
-                return outcome;
-            } else if (outcome instanceof WriteOutcome.Unknown unknown) {
-                return new WriteOutcome.Unknown(String.join("; ", setup.changes()) + "; then " + unknown.message());
-            }
-            problems.add(
-                    outcome instanceof WriteOutcome.Refused refused
-                            ? refused.message()
-                            : ((WriteOutcome.Unavailable) outcome).message());
-        }
-        if (before.monitoring().isEmpty()) {
-            problems.add("changed: the cluster is monitored");
-        }
-        setup.changes().forEach(change -> problems.add("changed: " + change));
-        return new WriteOutcome.Refused("setting up automatic failover of " + before.alias()
-                + " stopped, and changed nothing but what is listed; resolve the cause, then repeat the command");
+        return done.withServerChanges(changes).with(warnings);
     }
 
-    private void awaitReadiness(String alias, long changedAt) {
-        while (System.nanoTime() - changedAt < READINESS_TIMEOUT.toNanos()) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - changedAt);
+    /** Those of these settings that a server still lacks, or that it cannot be asked about. */
+    private Map<HostPort, String> stillMissing(
+            RegisteredCluster planned, ClusterSettings settings, Map<HostPort, String> before) {
+        try (PreflightServers servers = connect(planned)) {
+            ClusterView view = view(planned, servers);
+            Map<HostPort, String> missing = new LinkedHashMap<>(
+                    new SetupCheck(planned.withPolicy(settings.policy()), settings, view).missingSettings());
+            before.keySet().stream()
+                    .filter(server -> !view.isReachable(server)
+                            || (!server.equals(planned.master().address())
+                                    && !view.get(server).receiving()))
+                    .forEach(server -> missing.putIfAbsent(server, before.get(server)));
+            missing.keySet().retainAll(before.keySet());
+            return missing;
+        }
+    }
+
+    /** Waits until a semi-sync cluster is protected, and this node has probed every server since the call. */
+    private void awaitReadiness(String alias, long end) {
+        long start = System.nanoTime();
+        while (System.nanoTime() < end) {
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
             boolean isFresh = topology.report(alias).values().stream().allMatch(each -> each.ageMillis() < millis);
             Readiness readiness = topology.assess(alias).orElse(null);
-            boolean isVerifying = readiness instanceof Readiness.Blocked blocked
-                    && blocked.blockers().stream().anyMatch(each -> each.kind() == Kind.RESTARTED);
-            // from a probe that predates the setup, the leader can conclude that a receiver needs another restart
-            boolean isRestarting = state.get().clusters().get(alias).stream()
-                    .anyMatch(cluster -> !cluster.acks().restarting().isEmpty());
-            if (isFresh && readiness != null && !isVerifying && !isRestarting) {
+            boolean isSettingUp = readiness instanceof Readiness.Blocked blocked
+                    && blocked.blockers().stream()
+                            .anyMatch(each -> each.kind() == Kind.RESTARTED || each.kind() == Kind.UNPROTECTED);
+            if (isFresh && readiness != null && !isSettingUp) {
                 return;
             }
             pause(Duration.ofMillis(100));

@@ -7,6 +7,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -66,7 +67,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
         cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(cluster, settings)));
     }
 
-    /** The fields of the schema {@code Monitoring} that an operator configures, and {@code suspended}. */
+    /** The fields of the schema {@code Monitoring} that an operator configures. */
     static ObjectNode settings(ClusterSettings settings) {
         FailoverPolicy policy = settings.policy();
         Placement placement = settings.placement();
@@ -77,7 +78,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
                 .filter(placement.dataCentres()::containsKey)
                 .forEach(server -> dataCentres.put(
                         server.toString(), placement.dataCentres().get(server)));
-        json.put("autoFailover", policy.isAutomatic()).put("suspended", policy.isSuspended());
+        json.put("autoFailover", policy.isAutomatic()).put("strict", policy.isStrict());
         long maxDataLoss = policy.maxDataLossMillis();
         json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
         json.put("failoverDelay", Durations.shortText(policy.timing().delayMillis()));
@@ -90,6 +91,9 @@ public record ClusterJson(LocalNode node, Topology topology) {
     private ObjectNode monitoring(RegisteredCluster cluster, ClusterSettings settings) {
         FailoverRestrictions restrictions = cluster.restrictions();
         ObjectNode json = settings(settings);
+        json.put("protected", cluster.policy().isLossless() ? cluster.roles().isProtected() : null);
+        json.set("semiSyncSet", addresses(cluster.roles().members()));
+        json.set("rejoining", addresses(cluster.roles().all(RoleState.Flag.REJOIN)));
         json.put("cooldownUntil", deadline(restrictions.cooldownUntil()));
         json.put("pausedUntil", deadline(node.state().pausedUntil(cluster)));
         ArrayNode maintenance = json.putArray("maintenance");
@@ -117,7 +121,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
             return null;
         }
         ObjectNode json = Json.object()
-                .put("automatic", cluster.policy().isEnabled())
+                .put("automatic", cluster.policy().isAutomatic())
                 .put("ready", readiness instanceof Readiness.Ready);
         return readiness instanceof Readiness.Ready ready
                 ? json.put("candidate", ready.candidate().toString())
@@ -141,7 +145,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
                             .put("to", reparent.to().toString())
                             .put("phase", reparent.phase().name().toLowerCase(Locale.ROOT))
                             .put("reason", reparent.reason())
-                            .set("errantServers", addresses(reparent.errantServers())));
+                            .set("errantServers", addresses(cluster.roles().all(RoleState.Flag.ERRANT))));
         }
         return json;
     }

@@ -53,7 +53,7 @@ public final class Declaration {
         return new SettingsPatch(declaration, servers).applyTo(null, servers.get(0));
     }
 
-    /** Renders settings in the {@link #canonical} form. Automatic failover counts as on while it is suspended. */
+    /** Renders settings in the {@link #canonical} form.  */
     static ObjectNode of(@Nullable ClusterSettings settings) {
         if (settings == null) {
             return Json.object();
@@ -68,8 +68,7 @@ public final class Declaration {
 
     private static ObjectNode allFields(ClusterSettings settings) {
         ObjectNode json = ClusterJson.settings(settings).retain(FIELDS);
-        return json.put("autoFailover", settings.policy().isEnabled())
-                .put("maxDataLoss", json.path("maxDataLoss").asText("0s"));
+        return json.put("maxDataLoss", json.path("maxDataLoss").asText("0s"));
     }
 
     /**
@@ -94,11 +93,6 @@ public final class Declaration {
                 ClusterJson.addresses(before.stream()
                         .filter(server -> !declared.servers().contains(server))
                         .toList()));
-        // repeating autoFailover would end a suspension
-        if (declared.policy().isEnabled()
-                == (current != null && current.policy().isEnabled())) {
-            body.remove("autoFailover");
-        }
         return new SettingsPatch(body, declared.servers());
     }
 }

@@ -8,7 +8,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -79,9 +78,8 @@ public record DeclarationsApi(
                         "master",
                         cluster == null ? null : cluster.master().address().toString())
                 .put("inScope", request.caller().mayChange(alias))
-                .put("suspended", cluster != null && cluster.policy().isSuspended())
                 .put("paused", cluster != null && isPaused(cluster))
-                .put("promoting", cluster != null && isPromoting(cluster))
+                .put("promoting", cluster != null && cluster.isChangingMaster())
                 .set(
                         "declaration",
                         Declaration.of(
@@ -91,12 +89,6 @@ public record DeclarationsApi(
     /** Whether the cluster has a pause of its own, or a server in maintenance. */
     private static boolean isPaused(RegisteredCluster cluster) {
         return cluster.restrictions().pauses().stream().anyMatch(pause -> pause.until() > System.currentTimeMillis());
-    }
-
-    /** Whether a reparent has yet to make its candidate writable. The repointing that follows lasts as long as the old master is dead. */
-    private static boolean isPromoting(RegisteredCluster cluster) {
-        Reparent reparent = cluster.reparentOrNull();
-        return cluster.isDemoting() || (reparent != null && reparent.phase() == Reparent.Phase.PROMOTING);
     }
 
     private CompletableFuture<ApiResponse> declare(ApiRequest request) {
@@ -164,13 +156,13 @@ public record DeclarationsApi(
         ClusterSettings current = cluster.settings().orElse(null);
         HostPort master = cluster.master().address();
         String configure = "heliograph cluster configure " + cluster.alias();
-        if (cluster.isDemoting() || (declared == null && isPromoting(cluster))) {
+        if (cluster.isDemoting() || (declared == null && cluster.isChangingMaster())) {
             throw HttpProblem.conflict("a switchover or failover is running; try again when it has ended");
         }
         if (declared == null) {
-            if (cluster.policy().isSuspended() || isPaused(cluster)) {
+            if (isPaused(cluster)) {
                 throw HttpProblem.conflict(
-                        "stopping its monitoring would end a pause, maintenance or suspension; list its servers, or run "
+                        "stopping its monitoring would end a pause or maintenance; list its servers, or run "
                                 + configure + " --no-monitor");
             }
         } else if (current != null && current.kind() != declared.kind()) {

@@ -177,7 +177,7 @@ public record DryRuns(LocalNode node, Topology topology) {
         return new Effect(
                 Severity.WARNING,
                 operation + " would end; " + master
-                        + " would remain the master. Servers that do not replicate from it yet would be neither repointed nor fenced");
+                        + " would remain the master. Servers that do not replicate from it yet would not be repointed");
     }
 
     private static List<Effect> describeRestrictions(RegisteredCluster cluster, RegisteredCluster changed) {
@@ -260,7 +260,7 @@ public record DryRuns(LocalNode node, Topology topology) {
 
     private static List<Effect> describeReadiness(RegisteredCluster cluster, @Nullable Readiness readiness) {
         List<Effect> effects = new ArrayList<>();
-        if (!cluster.policy().isEnabled()) {
+        if (!cluster.policy().isAutomatic()) {
             effects.add(new Effect(null, "Automatic failover is off for " + cluster.alias()));
         } else if (readiness instanceof Readiness.Ready ready) {
             effects.add(new Effect(

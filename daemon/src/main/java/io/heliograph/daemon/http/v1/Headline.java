@@ -65,7 +65,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * A cluster, as this node sees it.
      *
      * @param isBlank whether its keys are empty
-     * @param isAutomatic whether automatic failover is on, even if paused or suspended
+     * @param isAutomatic whether automatic failover is on, even if paused
      * @param status empty if it is not monitored
      */
     record Cluster(String alias, boolean isBlank, boolean isAutomatic, Optional<ClusterStatus> status) {
@@ -74,7 +74,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             return new Cluster(
                     cluster.alias(),
                     node.state().isBlank(cluster),
-                    cluster.policy().isEnabled(),
+                    cluster.policy().isAutomatic(),
                     topology.status(cluster.alias()));
         }
     }

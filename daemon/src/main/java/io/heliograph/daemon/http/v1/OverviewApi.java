@@ -288,7 +288,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
 
     private static Verdict failover(RegisteredCluster cluster, @Nullable ClusterStatus status) {
         Readiness readiness = status == null ? null : status.readiness();
-        if (!cluster.policy().isEnabled()) {
+        if (!cluster.policy().isAutomatic()) {
             return new Verdict(null, "off");
         } else if (readiness instanceof Readiness.Blocked blocked) {
             return new Verdict(

@@ -6,7 +6,6 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
-import io.heliograph.daemon.ha.rules.Hooks;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -26,6 +25,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -156,7 +156,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return reparent != null
                 && reparent.phase() == Reparent.Phase.REPOINTING
                 && clusters.topology().isConfigured(Hook.POST_PROMOTE)
-                && Hooks.findStep(reparent, Hook.POST_PROMOTE.text()).isEmpty();
+                && reparent.progress().postPromoteFailure() == null;
     }
 
     private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
@@ -192,7 +192,8 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         if (isPostPromoteDue(reparent)) {
             planned.putArray("warnings").add("post-promote has not ended; see heliograph cluster show " + alias);
         }
-        Hooks.findStep(reparent, Hooks.POST_PROMOTE_FAILED)
+        Optional.ofNullable(reparent.progress().postPromoteFailure())
+                .filter(text -> !text.isEmpty())
                 .ifPresent(text -> planned.putArray("warnings").add(text));
         return ApiResponse.ok(planned.put("from", reparent.from().toString())
                 .put("to", reparent.to().toString())

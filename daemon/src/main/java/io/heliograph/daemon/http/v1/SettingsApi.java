@@ -25,6 +25,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -141,11 +142,14 @@ public record SettingsApi(
                 && current.kind() == next.kind()
                 && current.servers().equals(next.servers());
         boolean isVerified = hasSameServers
-                && cluster.policy().withTiming(next.policy().timing()).equals(next.policy());
+                && cluster.policy()
+                        .withTiming(next.policy().timing())
+                        .withStrict(next.policy().isStrict())
+                        .equals(next.policy());
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
-        outcome = next.policy().isEnabled() ? outcome : warnOfSemiSync(cluster, outcome);
+        outcome = next.policy().isAutomatic() ? outcome : warnOfSemiSync(cluster, outcome);
         return outcome instanceof WriteOutcome.Committed done && !hasSameServers
                 ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
                 : outcome;
@@ -153,7 +157,7 @@ public record SettingsApi(
 
     /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */
     private static WriteOutcome warnOfSemiSync(RegisteredCluster before, WriteOutcome outcome) {
-        return before.policy().semiSync().requiredAcks() > 0 && outcome instanceof WriteOutcome.Committed done
+        return before.policy().isLossless() && outcome instanceof WriteOutcome.Committed done
                 ? done.with(List.of(before.master().address()
                         + " still waits for semi-sync ACKs, so its commits will block after the replicas restart:"
                         + " enable semi-sync in the replicas' option files, or turn it off on the master"))
@@ -206,7 +210,11 @@ public record SettingsApi(
     }
 
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
-        ObjectNode body = Fields.optionalBody(request, List.of("server", "dryRun"));
+        ObjectNode body = Fields.optionalBody(request, List.of("server", "stopped", "dryRun"));
+        Optional<HostPort> stopped = Fields.optionalAddress(body, "stopped");
+        if (stopped.isPresent()) {
+            return declareStopped(request, body, stopped.get());
+        }
         HostPort server = Fields.optionalAddress(body, "server").orElse(null);
         if (server != null) {
             requireAdmin(request, "accepting the data of a server");
@@ -220,6 +228,27 @@ public record SettingsApi(
             throw Fields.invalid("dryRun", "cannot be combined with server");
         }
         return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
+    }
+
+    /** Needs the role write, like a forced failover: a wrong declaration can lose no more. */
+    private CompletableFuture<ApiResponse> declareStopped(ApiRequest request, ObjectNode body, HostPort server) {
+        if (body.hasNonNull("server") || Json.flag(body, "dryRun")) {
+            throw Fields.invalid("stopped", "cannot be combined with server or dryRun");
+        }
+        String alias = request.path("alias");
+        node.catchUp();
+        ClustersApi.requireMonitored(node, alias, server);
+        RegisteredCluster cluster = node.cluster(alias);
+        if (server.equals(cluster.master().address())) {
+            throw HttpProblem.conflict(server + " is the master; if it is dead, run heliograph failover " + alias);
+        }
+        if (probe(alias, cluster.monitoring().orElseThrow().kind(), List.of(server)).stream()
+                .anyMatch(result -> !result.isDown())) {
+            throw HttpProblem.conflict(
+                    server + " responds; to take it out of the semi-sync set, run heliograph maintenance " + server
+                            + " --for 1h");
+        }
+        return write(request, alias, () -> service.append(new Command.DeclareStopped(alias, server)));
     }
 
     private CompletableFuture<ApiResponse> write(ApiRequest request, String alias, Supplier<WriteOutcome> write) {

@@ -38,6 +38,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "dataCentres",
             "monitor",
             "autoFailover",
+            "strict",
             "maxDataLoss",
             "failoverDelay",
             "cooldown",
@@ -86,6 +87,10 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
         if (policy.isAutomatic() && kind != Monitoring.Kind.MYSQL) {
             throw HttpProblem.conflict("automatic failover supports only MySQL and MariaDB");
         }
+        if (policy.isStrict() && policy.maxDataLossMillis() > 0) {
+            throw HttpProblem.badRequest(
+                    "--strict needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
+        }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
         return HttpProblem.valid("", () -> new ClusterSettings(kind, servers, policy, placement));
     }
@@ -116,6 +121,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
         return new FailoverPolicy(
                 mode,
                 mode == FailoverPolicy.Mode.AUTOMATIC ? current.semiSync() : SemiSync.NONE,
+                Fields.optionalFlag(body, "strict").orElse(current.isStrict()),
                 Json.text(body, "maxDataLoss")
                         .map(SettingsPatch::maxDataLossMillis)
                         .orElse(current.maxDataLossMillis()),

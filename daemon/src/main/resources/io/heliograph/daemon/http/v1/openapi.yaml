@@ -91,11 +91,10 @@ paths:
                         alias: { type: string }
                         master: { description: Null while the cluster waits for its first one., type: [string, "null"] }
                         inScope: { description: False if the caller's token is limited to other clusters., type: boolean }
-                        suspended: { description: Automatic failover is suspended., type: boolean }
                         paused: { description: The cluster has a pause of its own or a server in maintenance., type: boolean }
                         promoting: { description: A switchover or failover has yet to make its candidate writable., type: boolean }
                         declaration: { $ref: "#/components/schemas/Declaration" }
-                      required: [alias, master, inScope, suspended, paused, promoting, declaration]
+                      required: [alias, master, inScope, paused, promoting, declaration]
                       additionalProperties: false
                 required: [role, clusters]
                 additionalProperties: false
@@ -166,6 +165,7 @@ paths:
                 cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+                strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
@@ -186,7 +186,7 @@ paths:
       summary: Replace the servers and settings of a cluster; never changes the master of a registered one
       description: >-
         Idempotent. The fields are those of the schema Declaration; an absent one returns to its default. Needs the role admin if the cluster
-        is monitored before or afterwards. Ends no pause, maintenance, cooldown or suspension. A new cluster with servers gets the only
+        is monitored before or afterwards. Ends no pause, maintenance or cooldown. A new cluster with servers gets the only
         writable one as its master, or 409; if its settings are then refused, it stays registered and unmonitored. A new cluster without
         servers waits for its first master.
       x-role: write
@@ -207,6 +207,7 @@ paths:
                 cooldown: { type: string }
                 noPromote: *servers
                 prefer: *servers
+                strict: { type: boolean }
                 sameDcOnly: { type: boolean }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
@@ -265,7 +266,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: acknowledge
-      summary: End the cooldown after an automatic failover, or accept the data of a server
+      summary: End the cooldown after an automatic failover, accept the data of a server, or declare a replica stopped
       x-role: write
       requestBody:
         content:
@@ -274,12 +275,38 @@ paths:
               type: object
               properties:
                 server: { description: "Accept the server that is at this address now, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
+                stopped: { description: "Declare that this unreachable replica is stopped, so that it leaves the semi-sync set. Leaves the cooldown alone.", $ref: "#/components/schemas/HostPort" }
                 dryRun: &dryRun { type: boolean, description: "Change nothing, and respond with the effects." }
               additionalProperties: false
       responses: &writeOrDryRun
         "200":
           description: Committed; after a dry run, its effects.
           content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { $ref: "#/components/schemas/DryRun" }] } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/rejoin:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: rejoin
+      summary: Attach a server to the master
+      description: The server must be monitored, read-only, not replicating, and without errant transactions. Waits up to 15 s for the leader.
+      x-role: write
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" } }, required: [server], additionalProperties: false } } }
+      responses:
+        "200":
+          description: The server replicates from the master, or will when its maintenance or the pause has ended.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  alias: { type: string }
+                  server: { $ref: "#/components/schemas/HostPort" }
+                  master: { $ref: "#/components/schemas/HostPort" }
+                  outcome: { enum: [rejoined, unchanged, pending] }
+                required: [alias, server, master, outcome]
+                additionalProperties: false
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/pause:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -889,7 +916,8 @@ components:
         servers: *servers
         kind: { const: postgresql }
         dataCentres: *dataCentres
-        autoFailover: { description: Also while it is suspended., const: true }
+        autoFailover: { const: true }
+        strict: { const: true }
         maxDataLoss: { type: string }
         failoverDelay: { type: string }
         cooldown: { type: string }
@@ -921,7 +949,10 @@ components:
         servers: *servers
         dataCentres: { description: Declared data centre by server., type: object, additionalProperties: { type: string } }
         autoFailover: { type: boolean }
-        suspended: { description: "Automatic failover was turned off because the master's commits no longer waited for semi-sync ACKs.", type: boolean }
+        strict: { type: boolean }
+        protected: { description: "Whether the semi-sync set has every acknowledged write, so that an automatic failover may rely on it; null without lossless automatic failover.", type: [boolean, "null"] }
+        semiSyncSet: { description: The replicas that may send semi-sync ACKs., type: array, items: { $ref: "#/components/schemas/HostPort" } }
+        rejoining: { description: "Servers that the leader repoints to the master as soon as it can, such as a dead old master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         maxDataLoss: { description: "A time such as 5s; null if no acknowledged write may be lost.", type: [string, "null"] }
         failoverDelay: { type: string, example: "1400ms" }
         cooldown: { type: string, example: "1h" }
@@ -933,7 +964,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, suspended, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, strict, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1175,7 +1206,7 @@ components:
             master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
-            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, suspended, hook-veto, asynchronous,
+            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, unprotected, hook-veto, asynchronous,
             split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }

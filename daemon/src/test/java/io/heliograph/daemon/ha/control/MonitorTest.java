@@ -7,6 +7,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -822,11 +823,16 @@ class MonitorTest {
         assertThat(master()).isEqualTo(DB1);
         assertThat(conditions()).containsEntry("orders", "switchover-running");
 
-        node.apply(new Command.PromoteMaster(reparent().id(), node.setMaster("orders", DB2), List.of()));
+        node.apply(new Command.PromoteMaster(
+                reparent().id(),
+                node.setMaster("orders", DB2),
+                node.state().clusters().get("orders").orElseThrow().roles().with(DB1, RoleState.Flag.ERRANT),
+                false,
+                List.of()));
         node.apply(new Command.AdvanceReparent(
-                "orders", reparent().id(), Reparent.Phase.REPOINTING, List.of(), List.of(), List.of()));
+                "orders", reparent().id(), Reparent.Phase.REPOINTING, Reparent.Progress.NONE, List.of()));
         node.apply(new Command.AdvanceReparent(
-                "orders", reparent().id(), Reparent.Phase.DONE, List.of(), List.of(DB1), List.of()));
+                "orders", reparent().id(), Reparent.Phase.DONE, Reparent.Progress.NONE, List.of()));
         observed = Map.of(
                 DB1, ProbeResult.reachable(false, null, false),
                 DB2, ProbeResult.reachable(true, null, false),

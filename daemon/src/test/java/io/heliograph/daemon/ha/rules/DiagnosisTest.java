@@ -76,7 +76,7 @@ class DiagnosisTest {
     @EnumSource(names = {"NONE", "DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
     void when_automatic_failover_is_blocked_then_that_outranks_a_minor_condition(Condition condition) {
         assertShowsFirstBlocker(status(condition, AUTOMATIC, BLOCKED), Condition.FAILOVER_UNAVAILABLE);
-        assertShowsFirstBlocker(status(condition, AUTOMATIC.suspended(), BLOCKED), Condition.FAILOVER_UNAVAILABLE);
+
         assertThat(status(condition, AUTOMATIC, READY).condition()).isEqualTo(condition);
         assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).condition()).isEqualTo(condition);
     }

@@ -2,12 +2,12 @@ package io.heliograph.daemon.ha.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.AckState;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -62,7 +62,7 @@ class RankingTest {
                 new Placement(dataCentres, List.of(preferred), false),
                 List.of(),
                 List.of(),
-                AckState.NONE);
+                RoleState.NONE);
         Ranking ranking = new Ranking(
                 new RegisteredCluster(
                         "orders",

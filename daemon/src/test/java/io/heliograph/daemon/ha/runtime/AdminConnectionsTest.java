@@ -78,7 +78,7 @@ class AdminConnectionsTest {
     }
 
     private static Operation<Boolean> repoint(FakeDatabase source) {
-        return new Operation.Repoint(source.address(), GtidSet.NONE, false, true);
+        return new Operation.Repoint(source.address(), GtidSet.NONE, Operation.Acks.UNCHANGED, true, true);
     }
 
     /** Starts a call, and returns once the server has received this statement, whose response it holds back. */
@@ -445,8 +445,7 @@ class AdminConnectionsTest {
         read(replica);
         replica.fault = sql -> sql.startsWith("stop slave") ? "error: must not stop" : null;
 
-        succeed(replica, new Operation.Repoint(master.address(), GtidSet.NONE, true, true));
-        succeed(replica, new Operation.StartReplication(true));
+        succeed(replica, new Operation.Repoint(master.address(), GtidSet.NONE, Operation.Acks.ON, true, true));
     }
 
     @Test
@@ -455,7 +454,8 @@ class AdminConnectionsTest {
         List<String> log = logLines.messages();
         replica.fault = sql -> sql.startsWith("change master") ? "error: access denied" : null;
 
-        Operation<Boolean> withAcks = new Operation.Repoint(master.address(), GtidSet.NONE, true, true);
+        Operation<Boolean> withAcks =
+                new Operation.Repoint(master.address(), GtidSet.NONE, Operation.Acks.ON, true, true);
         execute(replica, withAcks);
         execute(replica, withAcks);
         replica.fault = sql -> null;

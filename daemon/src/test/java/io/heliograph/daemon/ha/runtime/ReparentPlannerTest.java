@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -435,13 +436,13 @@ class ReparentPlannerTest {
                 .isInstanceOfSatisfying(
                         WriteOutcome.Committed.class,
                         done -> assertThat(done.serverChanges())
-                                .hasSize(4)
+                                .hasSize(3)
                                 .contains(
                                         two.address()
-                                                + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 2; restarted its replication"));
-        assertThat(statements).last().asString().endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1");
+                                                + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 2, master_connect_retry = 1"));
+        assertThat(statements).anyMatch(sql -> sql.endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1"));
         assertThat(cluster().policy().semiSync().servers()).hasSize(3);
-        assertThat(cluster().acks().restarting()).isEmpty();
+        assertThat(cluster().roles().isProtected()).isTrue();
         assertThat(node.topology.assess("orders")).containsInstanceOf(Readiness.Ready.class);
         statements.clear();
         assertThat(problems(List.of(), 0)).isEmpty();
@@ -449,36 +450,38 @@ class ReparentPlannerTest {
     }
 
     @Test
-    void when_a_requirement_is_unmet_or_the_cluster_is_paused_then_no_server_is_changed() {
+    void when_a_requirement_is_unmet_then_neither_a_server_nor_the_policy_is_changed() {
         List<String> statements = replicateAsynchronously();
         one.loginError = "Access denied";
         assertThat(problems(List.of(), 0)).isNotEmpty().allMatch(problem -> problem.contains("cannot replicate"));
-        one.loginError = "";
-        node.masters.append(node.masters.pauseCommand("orders", null, Duration.ofDays(36_500), ""));
-        assertThat(problems(List.of(), 0)).hasSize(3).allMatch(problem -> problem.contains("is paused"));
+        assertThat(statements).isEmpty();
+        assertThat(cluster().policy().isAutomatic()).isFalse();
+    }
+
+    @Test
+    void when_the_cluster_is_paused_then_the_policy_is_committed_and_the_response_warns_of_what_is_missing() {
+        List<String> statements = replicateAsynchronously();
+        node.masters.append(node.masters.pauseCommand("orders", null, Duration.ofHours(1), ""));
+
+        WriteOutcome outcome = enable(List.of(), 5_000, new ArrayList<>());
+
+        assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
+                .hasSize(2)
+                .allMatch(warning -> warning.contains("still needs slave_net_timeout = 4")));
         assertThat(statements).isEmpty();
     }
 
     @Test
-    void when_a_statement_fails_then_replication_is_started_again_and_the_changes_are_listed() {
+    void when_a_statement_fails_then_replication_is_started_again_and_the_leader_retries() {
         replicateAsynchronously();
-        List<HostPort> order = cluster().monitoring().orElseThrow().servers();
-        boolean isTwoFirst = order.indexOf(two.address()) < order.indexOf(three.address());
-        FakeDatabase first = isTwoFirst ? two : three;
-        FakeDatabase second = isTwoFirst ? three : two;
-        second.fault = sql -> sql.contains("heartbeat") ? "error: no space" : null;
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        two.fault = sql -> sql.contains("heartbeat") && !hasFailed.getAndSet(true) ? "error: no space" : null;
 
-        assertThat(problems(List.of(), 0))
-                .satisfiesExactly(
-                        cause -> assertThat(cause).startsWith(second.address() + ": "),
-                        done -> assertThat(done).startsWith("changed: " + first.address() + ": set "),
-                        open -> assertThat(open).startsWith("changed: " + second.address() + ": may have set "));
-        assertThat(List.of(second.io, second.sql)).containsOnly("Yes");
-        assertThat(one.isOn("rpl_semi_sync_master_enabled")).isFalse();
-        assertThat(cluster().policy().isAutomatic()).isFalse();
+        node.setPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
 
-        second.fault = sql -> null;
-        assertThat(policy(List.of()).isAutomatic()).isTrue();
+        await().atMost(SOON).until(() -> hasFailed.get() && two.io.equals("Yes") && two.sql.equals("Yes"));
+        assertThat(two.heartbeat).isEqualTo("30.000");
+        await().atMost(SOON.multipliedBy(2)).until(() -> two.heartbeat.equals("2"));
     }
 
     /** The new master could not get the last writes from there. */
@@ -567,11 +570,30 @@ class ReparentPlannerTest {
         enableSemiSync();
         FailoverPolicy before = policy(List.of());
         startMaintenance(three);
-        await().atMost(SOON).until(() -> cluster().acks().excluded().contains(three.address()));
+        await().atMost(SOON).until(() -> !cluster().roles().members().contains(three.address()));
         assertThat(three.isOn("rpl_semi_sync_slave_enabled")).isFalse();
 
         assertThat(policy(List.of())).isEqualTo(before);
         three.down();
         assertThat(policy(List.of())).isEqualTo(before);
+    }
+
+    @Test
+    void when_automatic_failover_is_on_then_a_dead_replica_can_be_removed() {
+        enableSemiSync();
+        FailoverPolicy before = policy(List.of());
+        three.down();
+        ClusterSettings next =
+                new ClusterSettings(Monitoring.Kind.MYSQL, List.of(one.address(), two.address())).withPolicy(before);
+
+        WriteOutcome outcome =
+                node.topology.planner().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
+
+        assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
+                .singleElement()
+                .asString()
+                .contains("to stay protected after a failover"));
+        await().atMost(SOON).until(() -> cluster().roles().isProtected());
+        assertThat(cluster().roles().members()).containsExactly(two.address());
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
@@ -266,21 +267,6 @@ class FailoverScenarioTest extends Scenario {
         expectFailover();
     }
 
-    @Test
-    void when_the_new_master_gets_no_acks_then_it_falls_back_and_automatic_failover_is_suspended() {
-        start(Setup.semiSync(MARIADB, 3));
-        last.kill();
-        db1.kill();
-        sim.run(1_000);
-        heliograph("failover orders --candidate db2:3306 --force");
-
-        expectMaster(db2);
-        assertThat(db2.waitsForAcks()).isFalse();
-        assertThat(sim.cluster().policy().isSuspended()).isTrue();
-        last.restart(true);
-        sim.expect("semi-sync is on again", 10_000, db2::waitsForAcks);
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
     void when_the_only_other_replica_is_connected_but_has_a_full_disk_then_the_new_master_falls_back(String version) {
@@ -290,7 +276,8 @@ class FailoverScenarioTest extends Scenario {
         db1.kill();
 
         expectMaster(db2);
-        assertThat(sim.cluster().policy().isSuspended()).isTrue();
+
+        assertThat(sim.cluster().roles().protection()).isEqualTo(RoleState.Protection.COMMITTING_ALONE);
     }
 
     @Test
@@ -305,13 +292,12 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
-    void when_semi_sync_is_disabled_on_the_master_then_automatic_failover_is_suspended() {
+    void when_semi_sync_is_disabled_on_the_master_then_the_protection_ends_until_the_leader_has_enabled_it() {
         start(Setup.semiSync(MARIADB, 3));
         sim.operator.run("mysql -h db1 -P 3306 -e 'set global rpl_semi_sync_master_enabled = 0'");
-        sim.run(6_000);
-
-        assertThat(sim.cluster().policy().isSuspended()).isTrue();
-        assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        sim.expect("the protection ends", 3_000, () -> !sim.cluster().roles().isProtected());
+        expectProtection(3_000);
+        assertThat(db1.waitsForAcks()).isTrue();
     }
 
     @ParameterizedTest
@@ -320,8 +306,7 @@ class FailoverScenarioTest extends Scenario {
             String version) {
         start(Setup.semiSync(version, 3));
         db1.setWaitsWithoutReplicas(false);
-        sim.run(6_000);
-        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.SUSPENDED);
+        sim.expect("the protection ends", 3_000, () -> !sim.cluster().roles().isProtected());
 
         isolateMasterWithApplication();
         sim.expectAlways("db1 stays the master", 20_000, () -> sim.master() == db1);
@@ -330,25 +315,12 @@ class FailoverScenarioTest extends Scenario {
     @Test
     void when_a_setting_would_slow_the_failover_down_then_readiness_warns_of_it() {
         start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(last, HOUR);
         last.setNetTimeout(60);
         sim.run(4_000);
 
         assertThat(ready().warnings()).singleElement().asString().startsWith("db3:3306 needs 60 s");
         assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
-    }
-
-    @Test
-    void when_a_replica_restarts_while_automatic_failover_is_suspended_then_it_sends_acks_again() {
-        start(Setup.semiSync(MYSQL, 3));
-        db1.kill();
-        expectMaster(db2);
-        db1.restart(true);
-        expectCompletion();
-        sim.log.commit(null, new Command.SuspendFailover(Simulation.ALIAS));
-
-        last.restart(true);
-
-        sim.expect("db3 sends ACKs", 5_000, last::isAcknowledging);
     }
 
     @Test
@@ -382,29 +354,14 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_operator_ends_a_suspension_before_the_next_probe_then_it_does_not_return() {
-        start(Setup.semiSync(MARIADB, 3));
-        sim.operator.run("mysql -h db1 -P 3306 -e 'set global rpl_semi_sync_master_enabled = 0'");
-        sim.expect("it is suspended", 6_000, () -> sim.cluster().policy().isSuspended());
-        sim.run(50);
-        db1.setWaitsForAcks(true);
-
-        heliograph("cluster configure orders --auto-failover");
-
-        sim.expectAlways("it is on", 5_000, () -> sim.cluster().policy().isAutomatic());
-    }
-
-    @Test
-    void when_the_required_acks_are_lowered_during_a_reparent_then_automatic_failover_is_suspended() {
+    void when_the_required_acks_are_lowered_then_the_protection_ends_until_the_leader_has_raised_them() {
         start(Setup.semiSync(MYSQL, 4).requiredAcks(2));
-        last.kill();
-        heliograph("switchover orders --candidate db2:3306");
-        expectMaster(db2);
-        sim.expectAlways("it is automatic", 8_000, () -> sim.cluster().policy().isAutomatic());
 
-        db2.setRequiredAcks(1);
-        sim.expect("it is suspended", 6_000, () -> sim.cluster().policy().isSuspended());
-        assertThat(sim.cluster().isReparenting()).isTrue();
+        db1.setRequiredAcks(1);
+
+        sim.expect("the protection ends", 3_000, () -> !sim.cluster().roles().isProtected());
+        expectProtection(3_000);
+        assertThat(db1.status().requiredAcks()).isEqualTo(2);
     }
 
     // ---- asynchronous replication
@@ -495,9 +452,8 @@ class FailoverScenarioTest extends Scenario {
         assertThat(stepTypes()).contains(Step.Type.DATA_LOSS);
 
         heal.run();
-        expectCompletion();
+        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, RoleState.Flag.ERRANT));
         assertThat(db1.isWritable()).isFalse();
-        assertThat(sim.reparent().errantServers()).containsExactly(db1.address());
     }
 
     @Test
@@ -506,7 +462,7 @@ class FailoverScenarioTest extends Scenario {
         Runnable heal = isolateMasterWithApplication();
         sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
         heal.run();
-        expectCompletion();
+        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, RoleState.Flag.ERRANT));
         sim.operator.repairServers();
         heliograph("acknowledge orders");
         sim.expect("all is well", 20_000, () -> sim.status().condition() == Condition.NONE);
@@ -877,14 +833,12 @@ class FailoverScenarioTest extends Scenario {
     @Test
     void when_the_operator_promotes_a_fenced_master_by_hand_then_the_next_leader_does_not_fence_it_again() {
         start(Setup.asynchronous(MYSQL, 4));
-        last.kill(); // keeps the failover from completing
+        last.kill();
         sim.run(4_000);
         db1.freeze();
         expectMaster(db2);
         db1.thaw();
-        sim.expect("the log says that db1 is fenced", 3_000, () -> sim.reparent()
-                .unfenced()
-                .isEmpty());
+        sim.expect("the log says that db1 is fenced", 3_000, () -> !has(db1, RoleState.Flag.UNFENCED));
 
         db2.kill();
         sim.operator.promoteByHand(db1, false);

@@ -252,6 +252,7 @@ final class Faults {
         if (!server.isRunning() || sim.cluster().isReparenting()) {
             return NOTHING;
         }
+        sim.safety.onStoppedByOperator(server);
         return now(server::stopReplication, () -> {
             if (server.isRunning() && !sim.cluster().isDemoting()) {
                 server.startReplication();

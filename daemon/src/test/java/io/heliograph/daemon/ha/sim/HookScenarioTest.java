@@ -13,7 +13,6 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
-import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -441,6 +440,6 @@ class HookScenarioTest extends Scenario {
         }
 
         expectNoPromotion(10_000);
-        assertThat(Blocker.parse(steps(Step.Type.BLOCKED)).message()).contains("not set on the leader");
+        assertThat(steps(Step.Type.BLOCKED)).contains("not set on the leader");
     }
 }

@@ -109,8 +109,12 @@ final class Liveness {
         long term = sim.log.term();
         sim.trace("L1: " + ready);
         failMaster.run();
-        BooleanSupplier isReplaced = () -> sim.master() != old && isServed();
-        boolean isReplacedInTime = sim.runUntil(isReplaced, FAILOVER_MILLIS + delayMillis() + hookMillis())
+        boolean blocksWrites = warns(ready, "writes would block");
+        long netTimeoutMillis = warns(ready, "needs 60 s to detect a dead master") ? 60_000 : 0;
+        BooleanSupplier isReplaced =
+                () -> sim.master() != old && (blocksWrites ? sim.master().isWritable() : isServed());
+        boolean isReplacedInTime = sim.runUntil(
+                        isReplaced, FAILOVER_MILLIS + netTimeoutMillis + delayMillis() + hookMillis())
                 || sim.runUntil(isReplaced, term == sim.log.term() ? 0 : ELECTION_MILLIS + delayMillis() + hookMillis())
                 || (sim.master() != old
                         && sim.runUntil(
@@ -118,7 +122,7 @@ final class Liveness {
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime) {
             sim.check(
-                    ready.warnings().stream().anyMatch(warning -> warning.contains("cannot pass transactions on"))
+                    warns(ready, "cannot pass transactions on")
                             && sim.status().command().endsWith("--force"),
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
@@ -130,6 +134,10 @@ final class Liveness {
                 candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
+    }
+
+    private static boolean warns(Readiness.Ready ready, String text) {
+        return ready.warnings().stream().anyMatch(warning -> warning.contains(text));
     }
 
     /**
@@ -182,8 +190,10 @@ final class Liveness {
     String difference() {
         SimServer master = sim.master();
         RegisteredCluster cluster = sim.cluster();
-        if (!isServed() || cluster.isReparenting() || cluster.policy().isSuspended()) {
-            return "the master accepts no writes, a reparent is running, or automatic failover is suspended";
+        if (!isServed()
+                || cluster.isReparenting()
+                || (cluster.policy().isLossless() && !cluster.roles().isProtected())) {
+            return "the master accepts no writes, a reparent is running, or the cluster is not protected";
         }
         if (master.source() != null
                 || ((cluster.semiSync().requiredAcks() > 0 || sim.setup.ackTimeoutMillis > 0)

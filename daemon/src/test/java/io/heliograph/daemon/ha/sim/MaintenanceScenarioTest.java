@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.function.BooleanSupplier;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MaintenanceScenarioTest extends Scenario {
 
     private boolean isExcluded(SimServer server) {
-        return sim.cluster().acks().excluded().contains(server.address());
+        return !has(server, RoleState.Flag.MEMBER);
     }
 
     @ParameterizedTest
@@ -77,7 +78,7 @@ class MaintenanceScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"disable ACKs", "start replica"})
+    @ValueSource(strings = {"set the variables", "start replica"})
     void when_maintenance_ends_and_the_leader_dies_while_the_receiver_is_stopped_then_it_is_started_again(
             String statement) {
         start(Setup.semiSync(MYSQL, 3));

@@ -18,7 +18,7 @@ final class RandomHistory {
     /** Time for every node to probe every server, and for the leader to act on that. */
     private static final long STEADY_MILLIS = 12_000;
 
-    /** With this offset, the seeds that {@link ControllerSimulationTest} pins draw the default settings. */
+    /** Gives the settings a generator of their own. */
     private static final long SETTINGS_OFFSET = 1_000_260;
 
     private final SplittableRandom random;
@@ -31,6 +31,8 @@ final class RandomHistory {
         random = new SplittableRandom(seed).split();
         Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
         setup.hasDeclaredNodes = seed % 4 != 0;
+        setup.isStrict = setup.requiredAcks > 0 && oneIn(3);
+        setup.hasDefaults = setup.isAutomatic && setup.ackTimeoutMillis == 0 && oneIn(2);
         sim = new Simulation(seed, setup);
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);

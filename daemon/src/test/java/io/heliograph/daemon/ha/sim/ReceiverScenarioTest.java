@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
@@ -64,7 +63,7 @@ class ReceiverScenarioTest extends Scenario {
         sim.run(1_000);
         assertThat(last.isAcknowledging()).isTrue();
         assertThat(log)
-                .filteredOn(line -> line.startsWith("Restarted the receiver of db3:3306"))
+                .filteredOn(line -> line.startsWith("Started the receiver of db3:3306"))
                 .hasSize(1);
     }
 
@@ -143,22 +142,6 @@ class ReceiverScenarioTest extends Scenario {
         useUpRetries();
 
         expectNoRestart();
-    }
-
-    @Test
-    void when_a_switchover_is_open_then_it_alone_decides_which_receivers_run() {
-        start(Setup.asynchronous(MYSQL, 4));
-        last.stopReplication();
-        sim.db(3).kill();
-        heliograph("switchover orders --candidate " + db2.address());
-        expectPhase(Reparent.Phase.REPOINTING);
-        sim.expect("db4 is repointed", 5_000, () -> last.source() == db2);
-        last.startReplication();
-
-        useUpRetries();
-
-        expectNoRestart();
-        assertThat(sim.cluster().isReparenting()).isTrue();
     }
 
     @Test

@@ -66,9 +66,10 @@ class ReportedDefectsTest extends Scenario {
     }
 
     @Test
-    void when_one_of_two_semi_sync_replicas_is_down_then_readiness_is_blocked_beforehand_and_the_command_works() {
+    void when_one_of_two_semi_sync_replicas_is_silent_then_readiness_is_blocked_beforehand_and_the_command_works() {
         start(Setup.semiSync(MYSQL, 3));
-        last.kill();
+        last.powerOff();
+        sim.run(1_000);
         sim.run(3_000);
         assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
         assertThat(blocker().server()).isEqualTo(last.address());

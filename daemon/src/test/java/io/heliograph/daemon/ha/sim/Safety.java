@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.control.Call;
@@ -11,6 +12,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +103,12 @@ final class Safety {
     private @Nullable SimServer promotedByHandBefore;
     private long promotedByHandAt;
     private @Nullable SimServer withoutSemiSync;
+    /** Whether the cluster is protected or, if it is strict, has been. */
+    private boolean wasProtected;
+
+    /** When the operator stopped replication on each server; no entry if a restart by the leader may have overlapped with that. */
+    private final Map<SimServer, Long> stoppedByOperator = new HashMap<>();
+
     private long term;
     private int lostWrites;
 
@@ -124,8 +132,18 @@ final class Safety {
     // ---- applications
 
     void onAck(SimServer server, SimServer.Transaction transaction) {
-        boolean isProtected = sim.setup.requiredAcks > 0
-                && (server.waitsForAcks() || (sim.cluster().policy().isAutomatic() && server != withoutSemiSync));
+        withoutSemiSync = server == withoutSemiSync && server.waitsForAcks() ? null : withoutSemiSync;
+        boolean isProtected = sim.setup.requiredAcks > 0 && server != withoutSemiSync;
+        if (server == sim.master() && isProtected && !server.waitsForAcks()) {
+            sim.check(
+                    !sim.cluster().roles().isProtected(),
+                    "S2: " + server + " commits alone, and the log says that the cluster is protected");
+            sim.check(
+                    !wasProtected || !sim.cluster().policy().isStrict(),
+                    "S2: " + server + " commits alone, although the policy is strict");
+        }
+        wasProtected = sim.cluster().roles().isProtected()
+                || (wasProtected && sim.cluster().policy().isStrict());
         if (server == current()) {
             boolean isVisible = sim.nodes.stream().anyMatch(node -> node.reaches(server) && sim.log.isInQuorum(node));
             acks.add(new Ack(transaction, isVisible, isProtected));
@@ -143,6 +161,35 @@ final class Safety {
         return sim.setup.requiredAcks == 0
                 && Arrays.stream(fenceableSince)
                         .anyMatch(since -> sim.now() - since[server.index()] > SELF_FENCE_MILLIS);
+    }
+
+    /** S4: the table of what the leader owns. */
+    private void checkOwnership(SimNode node, RegisteredCluster known, HostPort server, Operation<?> operation) {
+        String change = "S4: " + node + " starts " + operation + " on " + server;
+        boolean startsReceiver = operation instanceof Operation.StartReceiver
+                || (operation instanceof Operation.Repoint repoint && repoint.startsReceiver());
+        sim.check(
+                !startsReceiver || known.isDemoting() || !stoppedByOperator.containsKey(sim.servers.get(server)),
+                change + ", whose replication the operator has stopped");
+        boolean isPaused = node.state().pausedUntil(known) > node.wallMillis();
+        boolean isInMaintenance = known.isInMaintenance(server, node.wallMillis());
+        if (known.isChangingMaster() || operation instanceof Operation.Fence || !(isPaused || isInMaintenance)) {
+            return;
+        }
+        RoleState roles = known.roles();
+        boolean isOfReparent = known.isReparenting()
+                && (roles.has(server, RoleState.Flag.REJOIN) || operation instanceof Operation.EnableEvents);
+        boolean finishesRestart = (operation instanceof Operation.StartReceiver
+                        && roles.has(server, RoleState.Flag.START_RECEIVER))
+                || (operation instanceof Operation.StartApplier && roles.has(server, RoleState.Flag.START_APPLIER));
+        boolean keepsSemiSync = server.equals(known.master().address())
+                ? !(operation instanceof Operation.EnableEvents)
+                : operation instanceof Operation.ConfigureReplica replica
+                        && !replica.setsTimeouts()
+                        && (roles.has(server, RoleState.Flag.MEMBER) || roles.has(server, RoleState.Flag.REJOIN));
+        sim.check(
+                isOfReparent || finishesRestart || keepsSemiSync,
+                change + (isPaused ? " during a pause" : ", which is in maintenance"));
     }
 
     private void trackSelfFencing(SimNode node) {
@@ -193,7 +240,9 @@ final class Safety {
     }
 
     private static boolean mayBeWritable(RegisteredCluster cluster, HostPort server) {
-        return cluster.master().address().equals(server) && cluster.isReparenting() && !cluster.isDemoting();
+        return cluster.master().address().equals(server)
+                && !cluster.isDemoting()
+                && (cluster.isReparenting() || cluster.roles().protection() == RoleState.Protection.RELEASING_COMMITS);
     }
 
     /** A fault delays or fails a statement. */
@@ -217,8 +266,16 @@ final class Safety {
     void onWritabilityChanged(SimNode node, SimServer server, long readAt) {
         if (!server.isWritable()) {
             sim.check(
-                    server != promotedByHand || readAt < promotedByHandAt || !isAutomatic(),
+                    server != promotedByHand
+                            || readAt < promotedByHandAt
+                            || !isAutomatic()
+                            || sim.cluster().roles().has(server.address(), RoleState.Flag.UNFENCED),
                     "S3: " + node + " demotes " + server + ", which the operator has promoted");
+        } else if (mayBeWritable(sim.cluster(), server.address())
+                && !sim.cluster().isChangingMaster()) {
+            sim.check(
+                    server == current() || promotedByHand != null,
+                    "S1: " + node + " makes " + server + " writable again, but " + current() + " was promoted last");
         } else if (mayBeWritable(sim.cluster(), server.address())) {
             onPromotion(server, sim.reparent());
         } else {
@@ -304,7 +361,6 @@ final class Safety {
             promotedByHandAt = sim.now();
             observableSince[server.index()] = sim.now();
         }
-        replaced.clear();
         adopt(server);
     }
 
@@ -321,6 +377,15 @@ final class Safety {
         withoutSemiSync = server;
     }
 
+    /** The operator has stopped both replication threads. */
+    void onStoppedByOperator(SimServer server) {
+        stoppedByOperator.put(server, sim.now());
+    }
+
+    void onStartedByOperator(SimServer server) {
+        stoppedByOperator.remove(server);
+    }
+
     /** A server of another cluster has got this one's address. */
     void onOtherServerAt(SimServer server) {
         replaced.remove(server);
@@ -329,6 +394,7 @@ final class Safety {
     void onRestore() {
         replaced.clear();
         promotedByHand = current() == sim.master() ? null : current();
+        wasProtected = false;
         Arrays.fill(observableSince, sim.now());
         Arrays.fill(supersededAt, sim.now());
     }
@@ -360,12 +426,9 @@ final class Safety {
             sim.check(
                     sim.master() == current() || sim.now() - promotedByHandAt < NOTICE_MILLIS,
                     "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
-        } else if (command instanceof Command.AbortReparent || command instanceof Command.SetMaster) {
-            replaced.clear();
-            if (command instanceof Command.SetMaster && sim.master() != current()) {
-                promotedByHand = null;
-                adopt(sim.master());
-            }
+        } else if (command instanceof Command.SetMaster && sim.master() != current()) {
+            promotedByHand = null;
+            adopt(sim.master());
         }
         if (sim.master() == promotedByHand) {
             promotedByHand = null;
@@ -385,14 +448,10 @@ final class Safety {
         } else if (effect instanceof Effect.Start start && start.call() instanceof Call.Execute<?> execute) {
             RegisteredCluster known =
                     node.state().clusters().get(Simulation.ALIAS).orElseThrow();
-            sim.check(
-                    node.state().pausedUntil(known) <= node.wallMillis()
-                            || known.isReparenting()
-                            || !node.process().holds(execute.guard())
-                            || execute.operation() instanceof Operation.StartReplication
-                            || execute.operation() instanceof Operation.StopReceiver
-                            || execute.operation() instanceof Operation.Fence,
-                    "S4: " + node + " starts " + execute.operation() + " on " + execute.server() + " during a pause");
+            if (node.process().holds(execute.guard())) {
+                checkOwnership(node, known, execute.server(), execute.operation());
+            }
+
             sim.check(
                     execute.guard().term() > 0
                             || known.isDemoting()
@@ -415,6 +474,12 @@ final class Safety {
 
     void tick() {
         sim.nodes.forEach(this::trackSelfFencing);
+        stoppedByOperator
+                .entrySet()
+                .removeIf(each -> each.getKey().isReceiverStarted()
+                        || each.getKey() == sim.master()
+                        || (sim.now() - each.getValue() < NOTICE_MILLIS
+                                && sim.cluster().roles().has(each.getKey().address(), RoleState.Flag.START_RECEIVER)));
         SimNode leader = sim.log.leader();
         for (SimServer server : sim.servers.all()) {
             if (leader == null

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
@@ -77,6 +78,26 @@ abstract class Scenario {
                 "the phase is " + phase,
                 FAILOVER_MILLIS,
                 () -> sim.cluster().isReparenting() && sim.reparent().phase() == phase);
+    }
+
+    void expectProtection(long millis) {
+        sim.expect(
+                "the cluster is protected", millis, () -> sim.cluster().roles().isProtected());
+    }
+
+    /** Waits until the log relies on the ACKs of this replica's current process. */
+    void expectProtectionBy(SimServer replica) {
+        sim.expect(
+                replica + " protects the cluster",
+                8_000,
+                () -> sim.cluster().roles().isProtected()
+                        && replica.isAcknowledging()
+                        && has(replica, RoleState.Flag.MEMBER)
+                        && !has(replica, RoleState.Flag.UNVERIFIED));
+    }
+
+    boolean has(SimServer server, RoleState.Flag flag) {
+        return sim.cluster().roles().has(server.address(), flag);
     }
 
     Readiness.Ready ready() {

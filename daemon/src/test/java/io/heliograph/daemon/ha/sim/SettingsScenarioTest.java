@@ -168,7 +168,7 @@ class SettingsScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_timeout_is_long_and_no_replica_is_left_then_semi_sync_is_turned_off_without_a_suspension() {
+    void when_the_timeout_is_long_and_no_replica_is_left_then_semi_sync_is_turned_off() {
         start(Setup.asynchronous(MYSQL, 2).ackTimeout(HOUR));
         db1.kill();
         expectMaster(db2, FAILOVER_MILLIS + 5_000);
@@ -176,14 +176,15 @@ class SettingsScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_operator_lowers_the_timeout_of_a_lossless_cluster_then_it_fails_over_only_with_a_loss_limit() {
+    void when_the_operator_lowers_the_timeout_of_a_lossless_cluster_then_it_lasts_only_with_a_loss_limit() {
         start(Setup.semiSync(MYSQL, 3));
         db1.setAckTimeout(10_000);
-        sim.expect("the suspension", 5_000, () -> sim.cluster().policy().isSuspended());
-        sim.run(1_000);
-        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.SUSPENDED);
+        sim.expect("the protection ends", 3_000, () -> !sim.cluster().roles().isProtected());
+        expectProtection(3_000);
+        assertThat(db1.ackTimeoutMillis()).isEqualTo(SimServers.DAY_MILLIS);
 
         sim.operator.configure(each -> each.withPolicy(FailoverPolicy.asynchronous(5_000, List.of())));
+        db1.setAckTimeout(10_000);
         sim.run(3_000);
         assertThat(ready().worstCaseLossMillis()).isEqualTo(5_000);
         db1.kill();

@@ -28,6 +28,11 @@ final class Setup {
 
     FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
     boolean isAutomatic = true;
+    boolean isStrict;
+
+    /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
+    boolean hasDefaults;
+
     boolean isSameDcOnly;
     boolean hasEvents;
     /** Whether each node knows its data centre. */
@@ -75,6 +80,16 @@ final class Setup {
 
     Setup timing(long delayMillis, long cooldownMillis) {
         timing = new FailoverPolicy.Timing(delayMillis, cooldownMillis);
+        return this;
+    }
+
+    Setup strict() {
+        isStrict = true;
+        return this;
+    }
+
+    Setup defaults() {
+        hasDefaults = true;
         return this;
     }
 
@@ -154,7 +169,8 @@ final class Setup {
         return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
-                + ", events " + hasEvents + ", truncates " + truncatesOnRestart + ", blank after " + blankAfter
+                + ", strict " + isStrict + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
+                + truncatesOnRestart + ", blank after " + blankAfter
                 + ", declared nodes " + hasDeclaredNodes
                 + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
     }

@@ -2,7 +2,11 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.RoleState.Protection;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -11,33 +15,20 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Enabling automatic failover on servers that have their default settings. */
+/** Enabling automatic failover on servers that have their default settings. The operator commits the policy, and the leader does the rest. */
 class SetupScenarioTest extends Scenario {
+
+    private static final String ENABLE = "cluster configure orders --auto-failover";
 
     /** When the master last had no commit that waited for an ACK. */
     private long unblockedAt;
 
     private long longestBlockMillis;
 
-    /** @param setup what {@link Safety} holds the cluster to, once automatic failover is on */
     private void startWithDefaults(Setup setup) {
-        start(setup.manual());
-        for (SimServer each : sim.servers.all()) {
-            each.setWaitsForAcks(false);
-            restartReceiver(each, false);
-            each.setNetTimeout(60);
-            each.setHeartbeat(30);
-            each.setAckTimeout(10_000);
-        }
-        sim.run(1_500);
+        start(setup.defaults().manual());
         unblockedAt = sim.now();
         watchCommits();
-    }
-
-    private static void restartReceiver(SimServer server, boolean sendsAcks) {
-        server.stopReceiver();
-        server.setSendsAcks(sendsAcks);
-        server.startReceiver();
     }
 
     private void watchCommits() {
@@ -46,45 +37,46 @@ class SetupScenarioTest extends Scenario {
         sim.after(5, this::watchCommits);
     }
 
-    private void expectReady() {
-        sim.run(3_000);
-        assertThat(sim.cluster().policy().isAutomatic()).isTrue();
-        assertThat(ready().warnings()).isEmpty();
+    private static boolean hasShortTimeouts(SimServer replica) {
+        return replica.isReplicating() && !replica.status().hasSlowTimeouts() && replica.heartbeatSeconds() == 2;
     }
 
-    private void enable(long maxDataLossMillis) {
-        SimSetup setup = new SimSetup(sim, maxDataLossMillis);
-        sim.check(setup.run(), "refused: " + setup.rules.problems());
-        expectReady();
+    private void expectReady(long millis) {
+        sim.expect(
+                "readiness has no warning",
+                millis,
+                () -> sim.status().readiness() instanceof Readiness.Ready ready
+                        && ready.warnings().isEmpty()
+                        && hasShortTimeouts(db2)
+                        && hasShortTimeouts(last));
     }
 
     static Stream<Arguments> crashes() {
         return Stream.concat(
-                IntStream.range(0, 16).mapToObj(statements -> Arguments.of(MARIADB, statements)),
-                IntStream.range(0, 12).mapToObj(statements -> Arguments.of(MYSQL, statements)));
+                IntStream.range(0, 15).mapToObj(statements -> Arguments.of(MARIADB, statements)),
+                IntStream.range(0, 11).mapToObj(statements -> Arguments.of(MYSQL, statements)));
     }
 
     @ParameterizedTest
     @MethodSource("crashes")
-    void when_the_leader_crashes_between_two_statements_then_no_commit_blocks_and_a_repetition_succeeds(
+    void when_the_leader_crashes_between_two_statements_then_no_commit_blocks_and_the_next_leader_finishes(
             String version, int statements) {
         startWithDefaults(Setup.semiSync(version, 3));
-        SimSetup setup = new SimSetup(sim, 0);
+        SimNode first = sim.leader();
+        int[] sent = {0};
+        sim.interference = (server, statement) -> {
+            if (sent[0]++ == statements) {
+                first.kill();
+            }
+            return Simulation.Interference.NONE;
+        };
 
-        assertThat(setup.run(next -> setup.statements.size() == statements)).isFalse();
-        sim.log.elect(sim.nodes.get(1));
+        heliograph(ENABLE);
 
-        sim.expect(
-                "both replicas run, and the log lists none as restarting",
-                20_000,
-                () -> db2.replicatesFrom(db1)
-                        && last.replicatesFrom(db1)
-                        && sim.cluster().acks().restarting().isEmpty());
-        enable(0);
+        sim.expect("another node leads", 8_000, () -> sim.log.leader() != null && sim.leader() != first);
+        expectReady(8_000);
         assertThat(longestBlockMillis).isLessThan(100);
-        assertThat(List.of(db2, last))
-                .allMatch(each ->
-                        each.isAcknowledging() && each.netTimeoutSeconds() == 4 && each.heartbeatSeconds() == 2);
+        assertThat(List.of(db2, last)).allMatch(SimServer::isAcknowledging);
         db1.kill();
         expectFailover();
     }
@@ -93,95 +85,98 @@ class SetupScenarioTest extends Scenario {
     void when_there_is_a_maximum_data_loss_then_semi_sync_stays_off() {
         startWithDefaults(Setup.asynchronous(MARIADB, 3));
 
-        enable(5_000);
+        heliograph(ENABLE);
 
-        assertThat(sim.servers.all())
-                .allMatch(each -> !each.waitsForAcks() && !each.isAcknowledging() && each.netTimeoutSeconds() == 4);
+        expectReady(5_000);
+        assertThat(sim.servers.all()).noneMatch(each -> each.waitsForAcks() || each.isAcknowledging());
     }
 
     @Test
-    void when_the_replicas_receive_late_then_the_master_does_not_begin_to_wait_for_them() {
+    void when_the_replicas_receive_late_then_the_master_waits_for_them_only_after_they_have_caught_up() {
         startWithDefaults(Setup.semiSync(MYSQL, 3));
         List.of(db2, last).forEach(each -> each.setReceiveLag(2_000));
         sim.run(3_000);
-        SimSetup setup = new SimSetup(sim, 0);
 
-        assertThat(setup.run()).isFalse();
+        heliograph(ENABLE);
 
-        assertThat(setup.rules.problems()).singleElement().asString().startsWith("too few semi-sync replicas keep up");
-        assertThat(longestBlockMillis).isZero();
+        sim.expectAlways("semi-sync is off", 10_000, () -> !db1.waitsForAcks());
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNPROTECTED);
+        List.of(db2, last).forEach(each -> each.setReceiveLag(0));
+        expectReady(5_000);
     }
 
     @Test
-    void when_the_replicas_fail_just_as_the_master_begins_to_wait_then_semi_sync_is_turned_off_again() {
+    void when_the_replicas_fail_just_as_the_master_begins_to_wait_then_it_commits_alone() {
         startWithDefaults(Setup.semiSync(MARIADB, 3));
-        SimSetup setup = new SimSetup(sim, 0);
+        heliograph(ENABLE);
+        sim.expect("semi-sync is on", 5_000, db1::waitsForAcks);
 
-        boolean isOn = setup.run(next -> {
-            if (next.equals("db1: enable semi-sync")) {
-                List.of(db2, last).forEach(SimServer::kill);
-            }
-            return false;
-        });
+        List.of(db2, last).forEach(SimServer::kill);
 
-        assertThat(isOn).isFalse();
-        assertThat(db1.waitsForAcks()).isFalse();
-        assertThat(setup.rules.changes()).last().isEqualTo("db1:3306: set rpl_semi_sync_master_enabled = 0");
+        sim.expect("semi-sync is off", 8_000, () -> !db1.waitsForAcks());
+        assertThat(sim.cluster().roles().protection()).isEqualTo(Protection.COMMITTING_ALONE);
     }
 
     @Test
     void when_the_master_waits_for_the_acks_of_one_replica_then_that_one_is_restarted_last() {
         startWithDefaults(Setup.semiSync(MARIADB, 3));
-        restartReceiver(db2, true);
+        db2.stopReceiver();
+        db2.setSendsAcks(true);
+        db2.startReceiver();
         sim.run(500);
         db1.setWaitsForAcks(true);
-        assertThat(new SimSetup(sim, 5_000).rules.problems())
-                .singleElement()
-                .asString()
-                .endsWith("the commits of db1:3306 rely on its ACKs");
-        SimSetup setup = new SimSetup(sim, 0);
 
-        assertThat(setup.run()).isTrue();
+        heliograph(ENABLE);
 
-        assertThat(setup.statements).first().asString().startsWith("db3");
+        sim.expect("db2 is restarted", 5_000, () -> !db2.isReplicating());
+        assertThat(last.isAcknowledging()).isTrue();
+        expectReady(5_000);
         assertThat(longestBlockMillis).isLessThan(100);
         assertThat(db1.ackTimeoutMillis()).isEqualTo(SimServers.DAY_MILLIS);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"stopped", "delayed", "maintenance", "paused", "switchover"})
-    void when_one_server_must_not_be_changed_then_none_is(String cause) {
+    @ValueSource(strings = {"stopped", "lagging", "maintenance", "paused"})
+    void when_a_replica_must_not_be_changed_then_it_gets_its_timeouts_afterwards(String cause) {
         startWithDefaults(Setup.semiSync(MARIADB, 4).noPromote(4));
         switch (cause) {
             case "stopped" -> last.stopReplication();
-            case "delayed" -> last.setDelay(HOUR);
-            case "maintenance" -> sim.operator.pause(last, HOUR);
-            case "paused" -> sim.operator.pause(null, HOUR);
-            default -> heliograph("switchover orders");
+            case "lagging" -> {
+                last.setApplierBlocked(true);
+                sim.run(3_000);
+            }
+            default -> sim.operator.pause(cause.equals("paused") ? null : last, 10_000);
         }
-        SimSetup setup = new SimSetup(sim, 0);
 
-        assertThat(setup.run()).isFalse();
+        heliograph(ENABLE);
 
-        assertThat(setup.statements).isEmpty();
-        assertThat(setup.rules.problems()).isNotEmpty().allMatch(problem -> problem.contains(cause));
+        sim.expectAlways("db4 is unchanged", 9_000, () -> last.netTimeoutSeconds() == 60);
+        assertThat(sim.cluster().roles().isProtected()).isTrue();
+        last.setApplierBlocked(false);
+        last.startReplication();
+        expectReady(6_000);
+        assertThat(last.isAcknowledging()).isFalse();
     }
 
     @Test
-    void when_another_request_has_begun_to_restart_a_replica_then_no_second_one_is_stopped() {
-        startWithDefaults(Setup.semiSync(MYSQL, 3));
-        SimSetup setup = new SimSetup(sim, 0);
-        sim.log.commit(null, setup.rules.markRestarting(sim.log.state(), last.address(), true));
+    void when_a_delayed_mariadb_replica_has_long_timeouts_then_the_command_is_refused() {
+        startWithDefaults(Setup.semiSync(MARIADB, 4).noPromote(4));
+        last.setDelay(HOUR);
 
-        assertThat(setup.run()).isFalse();
+        assertThat(sim.operator.run("heliograph " + ENABLE)).isFalse();
 
-        assertThat(setup.statements).isEmpty();
+        assertThat(sim.operator.refusal)
+                .extracting(Blocker::message)
+                .singleElement()
+                .asString()
+                .contains("would discard its relay log");
     }
 
     @Test
     void when_the_operator_stops_a_replica_afterwards_then_it_stays_stopped() {
         startWithDefaults(Setup.asynchronous(MARIADB, 3));
-        assertThat(new SimSetup(sim, 5_000).run()).isTrue();
+        heliograph(ENABLE);
+        expectReady(5_000);
 
         last.stopReceiver();
 
@@ -189,34 +184,26 @@ class SetupScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_switchover_begins_while_a_replica_is_stopped_then_the_setup_ends_and_the_replica_runs_again() {
+    void when_a_switchover_begins_while_a_receiver_is_stopped_for_the_setup_then_both_complete() {
         startWithDefaults(Setup.semiSync(MARIADB, 3));
-        SimSetup setup = new SimSetup(sim, 0);
+        BooleanSupplier isStopped = interfereOnce(last, "start replica", Simulation.Interference.late(2_000));
+        heliograph(ENABLE);
+        sim.expect("db3 is stopped", 5_000, isStopped);
+        sim.run(200);
 
-        boolean isOn = setup.run(next -> {
-            if (next.equals("db3: start replica")) {
-                heliograph("switchover orders --candidate db2:3306");
-                expectMaster(db2);
-            }
-            return false;
-        });
+        heliograph("switchover orders --candidate db2:3306");
 
-        assertThat(isOn).isFalse();
-        sim.expect("all replicate", 20_000, () -> last.replicatesFrom(db2) && db1.replicatesFrom(db2));
-        assertThat(sim.servers.all()).noneMatch(SimServer::waitsForAcks);
+        expectMaster(db2);
+        sim.expect("all is well", 20_000, () -> liveness.difference().isEmpty());
     }
 
     @Test
-    void when_automatic_failover_is_on_then_a_replica_sends_acks_only_after_the_log_lists_it() {
-        startWithDefaults(Setup.semiSync(MARIADB, 4).noPromote(4));
-        enable(0);
-        assertThat(last.isAcknowledging()).isFalse();
-        sim.db(3).kill();
-        SimSetup setup = new SimSetup(sim, 0, sim.db(3));
+    void when_a_replica_restarts_with_its_default_net_timeout_then_it_gets_the_short_one_again() {
+        start(Setup.semiSync(MYSQL, 3).defaults());
 
-        assertThat(setup.run()).isTrue();
+        last.restart(true);
 
-        assertThat(setup.statements).isEmpty();
-        sim.expect("the leader enables its ACKs", 5_000, last::isAcknowledging);
+        expectProtectionBy(last);
+        assertThat(last.netTimeoutSeconds()).isEqualTo(4);
     }
 }

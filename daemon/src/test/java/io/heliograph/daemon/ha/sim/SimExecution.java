@@ -57,12 +57,9 @@ public final class SimExecution<T> {
             promote(promote);
         } else if (operation instanceof Operation.Repoint repoint) {
             repoint(repoint);
-        } else if (operation instanceof Operation.StartReplication start) {
-            if (start.sendsAcks()) {
-                add("stop replica io_thread", server::stopReceiver);
-                add("enable ACKs", () -> server.setSendsAcks(true));
-            }
-            add("start replica", () -> start(server::startReplication));
+        } else if (operation instanceof Operation.SetReadOnly) {
+            add("set read_only", server::beginReadOnly);
+
         } else if (operation instanceof Operation.ConfigureReplica replica) {
             configureReplica(replica);
         } else if (operation instanceof Operation.ConfigureMaster master) {
@@ -150,29 +147,49 @@ public final class SimExecution<T> {
             add("kill committing clients", server::killClients);
             add("disable semi-sync", () -> server.setWaitsForAcks(false));
         }
-        if (repoint.sendsAcks()) {
-            add("enable ACKs", () -> {
-                server.setSendsAcks(true);
-                if (server.netTimeoutSeconds() > 10) {
-                    server.setNetTimeout(4);
-                }
-            });
+        boolean setsTimeout =
+                repoint.acks() == Operation.Acks.ON && server.status().hasLongNetTimeout();
+        if (repoint.acks() != Operation.Acks.UNCHANGED) {
+            add(
+                    repoint.acks() == Operation.Acks.ON ? "enable ACKs" : "disable ACKs",
+                    () -> setVariables(repoint.acks(), setsTimeout));
         }
         add("change source to " + source, () -> {
             server.changeSource(source);
             server.setConnectRetry(1_000);
+            server.setHeartbeat(setsTimeout ? server.netTimeoutSeconds() / 2 : server.heartbeatSeconds());
         });
-        if (repoint.mustStart()) {
-            add("start replica", server::startReplication);
+        if (repoint.startsReceiver() || repoint.startsApplier()) {
+            add("start replica", () -> startThreads(repoint.startsReceiver(), repoint.startsApplier()));
+        }
+    }
+
+    private void startThreads(boolean receiver, boolean applier) {
+        if (receiver) {
+            server.startReceiver();
+        }
+        if (applier) {
+            server.startApplier();
+        }
+    }
+
+    private void setVariables(Operation.Acks acks, boolean setsTimeout) {
+        if (acks != Operation.Acks.UNCHANGED) {
+            server.setSendsAcks(acks == Operation.Acks.ON);
+        }
+        if (setsTimeout && server.netTimeoutSeconds() > 10) {
+            server.setNetTimeout(4);
         }
     }
 
     private void configureReplica(Operation.ConfigureReplica replica) {
-        boolean isReplica = server.source() != null;
-        if (isReplica) {
-            add("stop replica io_thread", server::stopReceiver);
+        if (!server.isReceiverStarted()) {
+            add("set the variables", () -> setVariables(replica.acks(), replica.setsTimeouts()));
+            return;
         }
-        if (replica.setsHeartbeat() && server.isMariaDb()) {
+        boolean stopsApplier = replica.setsTimeouts() && server.status().mustDrainForTimeouts();
+        add("stop replica io_thread", server::stopReceiver);
+        if (stopsApplier) {
             BooleanSupplier isDrained =
                     () -> server.status().executed().contains(server.status().retrieved());
             statements.add(new Statement("await the applier", () -> {}, isDrained, QUERY_TIMEOUT_MILLIS, () -> {
@@ -181,16 +198,14 @@ public final class SimExecution<T> {
             }));
             add("stop replica", server::stopReplication);
         }
-        add("set the variables", () -> {
-            server.setSendsAcks(replica.sendsAcks() || server.status().isSemiSyncReplica());
-            server.setNetTimeout(server.netTimeoutSeconds() > 10 ? 4 : server.netTimeoutSeconds());
-        });
-        if (replica.setsHeartbeat()) {
-            add("set the heartbeat", () -> server.setHeartbeat(server.netTimeoutSeconds() / 2));
+        add("set the variables", () -> setVariables(replica.acks(), replica.setsTimeouts()));
+        if (replica.setsTimeouts() && server.status().needsTimeoutOptions()) {
+            add("set the timeouts", () -> {
+                server.setHeartbeat(server.netTimeoutSeconds() / 2);
+                server.setConnectRetry(1_000);
+            });
         }
-        if (isReplica) {
-            add("start replica", server::startReplication);
-        }
+        add("start replica", () -> startThreads(true, stopsApplier));
     }
 
     private void enableEvents(@Nullable Set<String> disabled) {

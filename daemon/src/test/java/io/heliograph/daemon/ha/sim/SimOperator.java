@@ -12,8 +12,12 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.RejoinCheck;
+import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.rules.SetupCheck;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -21,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -93,7 +98,7 @@ final class SimOperator {
                 : FailoverPolicy.lossless(
                         new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
                         noPromote);
-        return policy.withTiming(setup.timing);
+        return policy.withTiming(setup.timing).withStrict(setup.isStrict);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {
@@ -110,14 +115,45 @@ final class SimOperator {
         place(each -> new Placement(each.dataCentres(), List.of(server.address()), each.isSameDcOnly()));
     }
 
-    /** The API refuses unless semi-sync works on the master, and on all replicas that are to send ACKs. */
+    /** Commits the policy that the API would, and leaves the rest to the leader. */
     private boolean enableAutomaticFailover() {
-        SimServer master = sim.master();
-        master.setRequiredAcks(sim.setup.requiredAcks);
-        boolean isSound = master.waitsForAcks()
-                && master.semiSyncReplicas(0)
-                        == automatic().semiSync().servers().size() - 1;
-        return isSound && configure(each -> each.withPolicy(automatic()));
+        ClusterSettings next = sim.cluster().settings().orElseThrow().withPolicy(automatic());
+        SetupCheck check = new SetupCheck(sim.cluster(), next, read());
+        refusal = check.problems().stream()
+                .map(problem -> new Blocker(Blocker.Kind.REPLICATION_SETTINGS, problem))
+                .toList();
+        return refusal.isEmpty() && configure(each -> next.withPolicy(check.policy()));
+    }
+
+    private ClusterView read() {
+        Map<HostPort, Outcome<ServerStatus>> outcomes = probeAll();
+        return Replicas.view(
+                sim.cluster(),
+                ClusterView.Basis.PREFLIGHT,
+                sim.leader().ask(new Query.Names(sim.cluster(), Outcome.successes(outcomes))),
+                outcomes);
+    }
+
+    private Map<HostPort, Outcome<ServerStatus>> probeAll() {
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
+        sim.cluster()
+                .monitoring()
+                .orElseThrow()
+                .servers()
+                .forEach(address -> outcomes.put(address, probe(sim.leader(), sim.servers.get(address))));
+        return outcomes;
+    }
+
+    private boolean rejoin(HostPort server) {
+        refusal = RejoinCheck.blocker(sim.cluster(), read(), server).stream().toList();
+        return refusal.isEmpty()
+                && commit(new Command.Rejoin(ALIAS, server, sim.master().address()));
+    }
+
+    /** The operator first makes sure of it, as the message demands. */
+    private boolean declareStopped(SimServer server) {
+        server.powerOff();
+        return commit(new Command.DeclareStopped(ALIAS, server.address()));
     }
 
     /**
@@ -175,7 +211,10 @@ final class SimOperator {
                 mustTidy |= sim.cluster().isReparenting();
                 yield commit(new Command.AbortReparent(ALIAS, null, wallMillis()));
             }
-            case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, server));
+            case "acknowledge" -> words.contains("--stopped")
+                    ? declareStopped(sim.servers.get(Objects.requireNonNull(option(words, "--stopped"))))
+                    : commit(new Command.Acknowledge(ALIAS, server));
+            case "rejoin" -> rejoin(HostPort.parse(words.get(3)));
             case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, server, 0, wallMillis(), ""));
             case "publish" -> {
                 mustTidy = true;
@@ -183,6 +222,8 @@ final class SimOperator {
             }
             default -> switch (command.replace("heliograph cluster configure " + ALIAS + " ", "")) {
                 case "--auto-failover" -> enableAutomaticFailover();
+                case "--no-strict" -> configure(
+                        each -> each.withPolicy(each.policy().withStrict(false)));
                 case "--no-same-dc-only" -> place(each -> new Placement(each.dataCentres(), each.preferred(), false));
                 default -> throw new IllegalArgumentException("the operator does not know the command " + command);
             };
@@ -198,18 +239,13 @@ final class SimOperator {
         SimNode node = sim.leader();
         RegisteredCluster cluster = sim.cluster();
         HostPort candidate = option(words, "--candidate");
-        Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
-        cluster.monitoring()
-                .orElseThrow()
-                .servers()
-                .forEach(address -> outcomes.put(address, probe(node, sim.servers.get(address))));
         Preflight preflight = new Preflight(
                 cluster,
                 words.get(1).equals("failover")
                         ? Request.failover(candidate, words.contains("--force"), "")
                         : Request.switchover(
                                 candidate, words.contains("hook-veto") ? Set.of(Blocker.Kind.HOOK_VETO) : Set.of(), ""),
-                outcomes,
+                probeAll(),
                 statuses -> node.ask(new Query.Names(cluster, statuses)),
                 node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),
                 wallMillis());
@@ -268,8 +304,8 @@ final class SimOperator {
         sim.trace("the operator promotes " + next + (repointsOthers ? ", and repoints the others" : ""));
         mustTidy = true;
         next.changeSource(null);
-        next.setWaitsForAcks(false);
         makeWritable(next);
+        next.setWaitsForAcks(false);
         for (SimServer other : sim.servers.all()) {
             if (repointsOthers && other != next && other.isRunning() && other.source() != null) {
                 other.changeSource(next);
@@ -278,55 +314,69 @@ final class SimOperator {
         }
     }
 
-    /** Rebuilds the servers that have errant transactions, and repoints the others if that is the operator's job. */
+    /** Does what L3 does not expect of the leader. Returns false if there was nothing to do. */
     boolean repairServers() {
         SimServer master = sim.master();
         if (!master.isWritable() || !master.isRunning()) {
             return false;
         }
-        boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
-        boolean hasRepaired = false;
+        boolean hasRepaired = sim.log.state().pausedUntil() > wallMillis() && run("heliograph resume");
         for (SimServer each : sim.servers.all()) {
-            boolean sendsAcks = sim.setup.sendsAcks(each.index() + 1);
             // a wall clock that was ahead, or a restored snapshot, has made it outlast its fault
             if (sim.cluster().isInMaintenance(each.address(), wallMillis())) {
                 hasRepaired |= pause(each, 0);
             }
-            if (each == master) {
-                continue;
-            }
-            if (each.hasMoreThan(master)) {
-                sim.trace("the operator rebuilds " + each);
-                sim.safety.onRebuild(each);
-                each.rebuildFrom(master);
-                hasRepaired = true;
-            } else if (each.hasApplierError()) {
-                each.startApplier();
-                hasRepaired = true;
-                continue;
-            } else if (isTidying
-                    && (each.isWritable()
-                            || each.waitsForAcks()
-                            || !each.replicatesFrom(master)
-                            || (sendsAcks && (!each.isAcknowledging() || each.source() != master)))) {
-                sim.trace("the operator repoints " + each);
-                hasRepaired = true;
-            } else {
-                continue;
-            }
-            each.killClients();
-            each.setWaitsForAcks(false);
-            each.beginReadOnly();
-            each.setSendsAcks(sendsAcks);
-            each.changeSource(master);
-            each.startReplication();
+            hasRepaired |= each != master && repair(each, master);
         }
-        if (isTidying && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
+        if (ownsSemiSync() && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
             sim.trace("the operator enables semi-sync on " + master);
             master.setRequiredAcks(Math.max(1, sim.setup.requiredAcks));
             master.setWaitsForAcks(true);
             hasRepaired = true;
         }
         return hasRepaired;
+    }
+
+    /** Only lossless automatic failover maintains semi-sync. */
+    private boolean ownsSemiSync() {
+        return !sim.cluster().policy().isAutomatic()
+                || (mustTidy && !sim.cluster().policy().isLossless());
+    }
+
+    private boolean repair(SimServer server, SimServer master) {
+        boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
+        boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
+        if (server.hasMoreThan(master)) {
+            sim.trace("the operator rebuilds " + server);
+            sim.safety.onRebuild(server);
+            server.rebuildFrom(master);
+        } else if (server.hasApplierError()) {
+            server.startApplier();
+            return true;
+        } else if (isTidying
+                && (server.isWritable()
+                        || !server.replicatesFrom(master)
+                        || (sendsAcks && server.source() != master))) {
+            sim.trace("the operator detaches " + server);
+            server.killClients();
+            server.setWaitsForAcks(false);
+            server.beginReadOnly();
+            server.changeSource(null);
+        } else if (ownsSemiSync() && (server.waitsForAcks() || (sendsAcks && !server.isAcknowledging()))) {
+            sim.trace("the operator corrects semi-sync on " + server);
+            server.setWaitsForAcks(false);
+            server.stopReceiver();
+            server.setSendsAcks(sendsAcks);
+            server.startReceiver();
+            return true;
+        } else {
+            return false;
+        }
+        sim.safety.onStartedByOperator(server);
+        String rejoin = "heliograph rejoin " + ALIAS + " " + server.address();
+        if (!run(rejoin) && refusal.stream().anyMatch(blocker -> run(blocker.command()))) {
+            run(rejoin);
+        }
+        return true;
     }
 }

@@ -133,10 +133,15 @@ public final class SimServer {
     private boolean sendsAcksAtStart;
     private boolean isReceiverSemiSync;
     private int netTimeoutSeconds = 4;
+    private boolean hasDefaultsAtStart;
     private int heartbeatSeconds = 2;
     private long sourceRun;
     private String sourceId = "";
     private int sourcePosition;
+
+    /** The position after the last transaction that this connection has transferred. */
+    private int acknowledgedPosition;
+
     private long lastHeard;
     private long nextConnect;
     private int attempts;
@@ -156,6 +161,9 @@ public final class SimServer {
     private String committingClient = "";
 
     private @Nullable Map<String, String> settings;
+
+    /** What {@link #settings} was built from, apart from the variables. */
+    private List<Object> counters = List.of();
 
     SimServer(SimServers servers, int index, HostPort address, String version) {
         this.servers = servers;
@@ -375,6 +383,7 @@ public final class SimServer {
         attempts = 0;
         sourceRun = from.run;
         sourcePosition = 0;
+        acknowledgedPosition = 0;
     }
 
     private void readBinlog(SimServer from) {
@@ -388,6 +397,7 @@ public final class SimServer {
                 retrieved[next.origin()] = next.number();
                 lastReceived = next;
                 lastReceivedAt = servers.now();
+                acknowledgedPosition = sourcePosition + 1;
             }
             sourcePosition++;
         }
@@ -395,7 +405,11 @@ public final class SimServer {
             // an ACK names a position, and so covers everything before it
             int firstWaiting = from.binlog.size() - from.waiting.size();
             for (int i = 0; i < from.waiting.size() && firstWaiting + i < sourcePosition; i++) {
-                from.waiting.get(i).acks.set(index);
+                // MySQL's master also counts what it skips because the replica has it; MariaDB's waits for a later
+                // transaction
+                if (!isMariaDb || firstWaiting + i < acknowledgedPosition) {
+                    from.waiting.get(i).acks.set(index);
+                }
             }
         }
     }
@@ -430,6 +444,14 @@ public final class SimServer {
 
     public @Nullable SimServer source() {
         return source;
+    }
+
+    boolean isReceiverStarted() {
+        return receiver != Receiver.STOPPED;
+    }
+
+    boolean isApplying() {
+        return isApplying;
     }
 
     /** Whether both threads are started. */
@@ -485,6 +507,7 @@ public final class SimServer {
         Arrays.fill(logged, 0);
         other.binlog.forEach(this::log);
         System.arraycopy(logged, 0, committed, 0, logged.length);
+        lastApplied = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
         source = null;
         events.replaceAll((name, was) -> EventState.REPLICA_SIDE_DISABLED);
         restart(false);
@@ -567,6 +590,14 @@ public final class SimServer {
     void configureSemiSync(long timeoutMillis, boolean isReplicaSideOn) {
         setAckTimeout(timeoutMillis);
         sendsAcksAtStart = isReplicaSideOn;
+    }
+
+    /** Gives it the timeouts of a server that nobody has prepared, now and after each restart. */
+    void useDefaults() {
+        hasDefaultsAtStart = true;
+        setNetTimeout(60);
+        setHeartbeat(30);
+        setAckTimeout(10_000);
     }
 
     /** Ignored by MariaDB, which always needs one ACK. */
@@ -767,6 +798,10 @@ public final class SimServer {
         sourceId = "";
         setWaitsForAcks(false);
         setSendsAcks(sendsAcksAtStart);
+        if (hasDefaultsAtStart) {
+            setNetTimeout(60);
+            setAckTimeout(10_000);
+        }
         startReplication();
     }
 
@@ -954,7 +989,18 @@ public final class SimServer {
     }
 
     private Map<String, String> settings() {
-        if (settings == null) {
+        boolean isFallenBack = !waitsForAcks || hasFallenBack;
+        List<Object> now = List.of(
+                semiSyncReplicas(0),
+                waiting.size(),
+                isFallenBack,
+                isAcknowledging(),
+                connectRetryMillis,
+                delayMillis,
+                applierError,
+                source == null);
+        if (settings == null || !now.equals(counters)) {
+            counters = now;
             String master = isMariaDb ? "rpl_semi_sync_master_" : "rpl_semi_sync_source_";
             String replica = isMariaDb ? "slave" : "replica";
             settings = new HashMap<>();
@@ -968,6 +1014,15 @@ public final class SimServer {
             settings.put(master + "timeout", Long.toString(ackTimeoutMillis));
             settings.put(master + "wait_point", "AFTER_SYNC");
             settings.put(master + "wait_no_" + replica, waitsWithoutReplicas ? "ON" : "OFF");
+            settings.put(master + "clients", Integer.toString(semiSyncReplicas(0)));
+            settings.put(master + "wait_sessions", Integer.toString(waiting.size()));
+            settings.put(master + "status", isFallenBack ? "OFF" : "ON");
+            settings.put("rpl_semi_sync_" + replica + "_status", isAcknowledging() ? "ON" : "OFF");
+            if (source != null) {
+                settings.put(ServerStatus.CONNECT_RETRY, Long.toString(Math.max(1, connectRetryMillis / 1000)));
+                settings.put(ServerStatus.DELAY, Long.toString(delayMillis / 1000));
+                settings.put(ServerStatus.APPLIER_ERROR, applierError.isEmpty() ? "0" : "1062");
+            }
             if (isMariaDb) {
                 settings.put(ServerStatus.HEARTBEAT_PERIOD, heartbeatSeconds + ".000");
             } else {

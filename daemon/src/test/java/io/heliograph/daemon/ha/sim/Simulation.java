@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -18,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,12 +125,19 @@ final class Simulation {
         }
         servers.setNetwork((one, other) -> network.isConnected(Network.host(one), Network.host(other)));
         for (int i = 2; i <= setup.versions.size(); i++) {
-            db(i).setSendsAcks(setup.sendsAcks(i));
+            db(i).setSendsAcks(setup.sendsAcks(i) && !setup.hasDefaults);
             db(i).setDelay(setup.delayed.contains(i) ? 3_600_000 : 0);
             db(i).changeSource(db(setup.intermediateMasters.getOrDefault(i, 1)));
             db(i).startReplication();
         }
-        if (setup.ackTimeoutMillis > 0) {
+        if (setup.hasDefaults) {
+            // the leader does not set a delayed MariaDB replica up
+            servers.all().stream()
+                    .filter(each -> !each.isDelayed() || !each.isMariaDb())
+                    .forEach(SimServer::useDefaults);
+            db(1).setRequiredAcks(Math.max(1, setup.requiredAcks));
+            db(1).setWritable();
+        } else if (setup.ackTimeoutMillis > 0) {
             servers.all()
                     .forEach(each -> each.configureSemiSync(setup.ackTimeoutMillis, setup.sendsAcks(each.index() + 1)));
             servers.execute(db(1), new Operation.Promote(1, setup.ackTimeoutMillis));
@@ -294,21 +303,23 @@ final class Simulation {
             Reparent reparent = begin.reparent();
             return reparent.kind() + " " + reparent.from() + " -> " + reparent.to() + " " + reparent.baseline();
         } else if (command instanceof Command.PromoteMaster promote) {
-            return "PROMOTE_MASTER " + promote.command().master().address();
+            return "PROMOTE_MASTER " + promote.command().master().address() + ", " + describe(promote.roles());
         } else if (command instanceof Command.SetDetectedMaster detected) {
             return "SET_DETECTED_MASTER " + detected.command().master().address();
         } else if (command instanceof Command.AdvanceReparent advance) {
-            return "ADVANCE_REPARENT " + advance.phase() + " " + advance.errantServers();
-        } else if (command instanceof Command.SetAckState acks) {
-            return "SET_ACK_STATE verified "
-                    + acks.state().verifiedRuns().keySet().stream()
-                            .map(HostPort::host)
-                            .sorted()
-                            .toList()
-                    + ", excluded " + acks.state().excluded() + ", restarting "
-                    + acks.state().restarting();
+            return "ADVANCE_REPARENT " + advance.phase();
+        } else if (command instanceof Command.SetRoleState set) {
+            return describe(set.state());
         }
         return command.type().toString();
+    }
+
+    private String describe(RoleState state) {
+        return state.protection()
+                + servers.all().stream()
+                        .map(server -> " " + server + state.of(server.address()).flags())
+                        .filter(text -> !text.endsWith("[]"))
+                        .collect(Collectors.joining());
     }
 
     void onRestore() {

@@ -2,8 +2,6 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import java.util.List;
@@ -118,17 +116,16 @@ class SwitchoverScenarioTest extends Scenario {
 
     /** Otherwise, a semi-sync master would silently wait for its ACK. */
     @Test
-    void when_the_old_master_cannot_connect_to_the_new_one_then_the_switchover_stays_incomplete_and_says_why() {
+    void when_the_old_master_cannot_connect_to_the_new_one_then_the_timeline_does_not_say_that_it_replicates() {
         start(Setup.asynchronous(MARIADB, 3));
         switchToDb2();
         expectPhase(Reparent.Phase.PROMOTING);
         cutFromMaster(db2);
-        sim.expectAlways("it is incomplete", 10_000, () -> sim.cluster().isReparenting());
-        assertThat(steps(Step.Type.BLOCKED)).contains("db1:3306 is not connected to db2 yet: Can't connect");
-
-        sim.operator.configure(settings -> new ClusterSettings(
-                settings.kind(), List.of(db2.address(), last.address()), settings.policy(), Placement.NONE));
         expectCompletion();
+        assertThat(steps(Step.Type.BLOCKED)).contains("db1:3306 is not connected to db2:3306 yet: Can't connect");
+
+        assertThat(steps(Step.Type.REPOINTED)).isEqualTo("db3:3306 replicates from db2:3306");
+        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("not connected: db1:3306");
     }
 
     @Test
@@ -189,8 +186,7 @@ class SwitchoverScenarioTest extends Scenario {
 
         assertThat(last.source()).isSameAs(db2);
         assertThat(last.isReplicating()).isFalse();
-        assertThat(steps(Step.Type.COMPLETED))
-                .isEqualTo("all servers are repointed to db2:3306; replication stays stopped on db3:3306");
+        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("replication is stopped: db3:3306");
     }
 
     @Test
@@ -232,7 +228,7 @@ class SwitchoverScenarioTest extends Scenario {
         db1.writeAsAdmin(transaction -> {});
 
         expectCompletion();
-        assertThat(sim.reparent().errantServers()).containsExactly(db1.address());
+        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("not repointed, because of errant transactions: db1:3306");
     }
 
     @Test
@@ -244,7 +240,7 @@ class SwitchoverScenarioTest extends Scenario {
         db2.beginReadOnly();
 
         sim.expectAlways("db2 stays read-only", 20_000, () -> !db2.isWritable());
-        assertThat(sim.reparent().phase()).isEqualTo(Reparent.Phase.REPOINTING);
+        assertThat(sim.reparent().phase()).isEqualTo(Reparent.Phase.DONE);
     }
 
     // ---- abort

@@ -73,12 +73,14 @@ class AbortApiTest {
         commit(new Command.PromoteMaster(
                 cluster().reparentOrNull().id(),
                 new Command.SetMaster("orders", "mysql/master", new Master(server, "", ""), null, false, "why", 1, 0),
+                cluster().roles(),
+                false,
                 List.of()));
     }
 
     private void advance(Phase phase, Step... steps) {
         commit(new Command.AdvanceReparent(
-                "orders", cluster().reparentOrNull().id(), phase, List.of(), List.of(), List.of(steps)));
+                "orders", cluster().reparentOrNull().id(), phase, Reparent.Progress.NONE, List.of(steps)));
     }
 
     private JsonNode abort() {

@@ -215,25 +215,23 @@ class SettingsApiTest {
 
     /** No server of this test responds. */
     @Test
-    void when_only_the_timing_changes_then_no_server_is_checked_and_a_suspension_keeps_it() {
+    void when_only_the_timing_changes_then_no_server_is_checked() {
         enableAutoFailover();
         SemiSync semiSync = cluster().policy().semiSync();
         JsonNode settings = configure("'failoverDelay':'90s','cooldown':'120m'");
         assertThat(settings.path("cooldown").asText()).isEqualTo("2h");
         assertThat(cluster().policy().semiSync()).isEqualTo(semiSync);
-        node.commit(new io.heliograph.command.Command.SuspendFailover("orders"));
         assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 7_200_000));
     }
 
     @Test
-    void when_automatic_failover_is_suspended_then_only_its_own_option_ends_that() {
+    void when_a_cluster_is_made_strict_then_no_server_is_checked_and_a_maximum_data_loss_is_refused() {
         enableAutoFailover();
-        node.commit(new io.heliograph.command.Command.SuspendFailover("orders"));
-        assertThat(configure("'prefer':['db2:3306']").path("suspended").asBoolean())
-                .isTrue();
-        assertThat(call("PATCH", ORDERS, "'autoFailover':true").status()).isEqualTo(409);
-        assertThat(configure("'autoFailover':false").path("suspended").asBoolean())
-                .isFalse();
+
+        assertThat(configure("'strict':true").path("strict").asBoolean()).isTrue();
+
+        assertThat(call("PATCH", ORDERS, "'maxDataLoss':'5s'").status()).isEqualTo(400);
+        assertThat(configure("'strict':false").path("strict").asBoolean()).isFalse();
     }
 
     @Test

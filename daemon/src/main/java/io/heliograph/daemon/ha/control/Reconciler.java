@@ -1,0 +1,199 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.daemon.ha.rules.RoleMemory;
+import io.heliograph.daemon.ha.rules.Roles;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** Carries out the actions of {@link Roles} for one cluster, during a reparent and outside one, and logs what they change. */
+final class Reconciler {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+
+    /** After an operation that did not help. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    /** What the leader's memory of its own operations belongs to. */
+    private record Epoch(long term, HostPort master, long reparentId, boolean isDemoting) {}
+
+    private final String alias;
+    private final Context context;
+    private final AdminLoop loop;
+    private final RoleMemory memory = new RoleMemory();
+
+    /** The operations of the last round. */
+    private List<Action.Run> lastRuns = List.of();
+
+    /** The last error on each server, so that retries do not repeat it in the log. */
+    private final Map<HostPort, String> errors = new HashMap<>();
+
+    private @Nullable Epoch epoch;
+
+    Reconciler(String alias, Context context, AdminLoop loop) {
+        this.alias = alias;
+        this.context = context;
+        this.loop = loop;
+    }
+
+    RoleMemory memory() {
+        return memory;
+    }
+
+    /** Whether the periodic probes suggest that a round would have something to do. */
+    boolean isDue(RegisteredCluster cluster, ClusterView probes) {
+        enter(cluster);
+        return !roles(cluster, probes, probes).next().isEmpty();
+    }
+
+    /** Returns the rules for one round of locked reads. */
+    Roles begin(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes) {
+        enter(cluster);
+        memory.observeRound(cluster, reads, probes, context.now());
+        return roles(cluster, reads.value(), probes);
+    }
+
+    private Roles roles(RegisteredCluster cluster, ClusterView view, ClusterView probes) {
+        return new Roles(cluster, view, probes, memory, context.state().pausedUntil(cluster), context.now());
+    }
+
+    private void enter(RegisteredCluster cluster) {
+        Reparent reparent = cluster.reparentOrNull();
+        Epoch current = new Epoch(
+                context.leaderTerm(),
+                cluster.master().address(),
+                reparent == null ? 0 : reparent.id(),
+                cluster.isDemoting());
+        if (!current.equals(epoch)) {
+            epoch = current;
+            memory.forgetWork();
+        }
+    }
+
+    /** Ends a round outside a reparent. */
+    void round(RegisteredCluster cluster, List<Action> actions) {
+        if (perform(cluster, actions)) {
+            return;
+        }
+        List<Action.Run> runs = actions.stream()
+                .filter(Action.Run.class::isInstance)
+                .map(Action.Run.class::cast)
+                .toList();
+        Duration pause = runs.isEmpty() ? POLL_INTERVAL : lastRuns.containsAll(runs) ? RETRY_INTERVAL : Duration.ZERO;
+        lastRuns = runs;
+        BiConsumer<Action.Run, Sample<? extends Outcome<?>>> remember = completion();
+        loop.act(
+                cluster,
+                runs,
+                (run, result) -> {
+                    remember.accept(run, result);
+                    log(run, result.value());
+                },
+                () -> pause);
+    }
+
+    /** Starts the calls that are no operations. Returns true if that has ended the round. */
+    boolean perform(RegisteredCluster cluster, List<Action> actions) {
+        for (Action action : actions) {
+            if (action instanceof Action.Record record) {
+                lastRuns = List.of();
+                loop.await(
+                        new Call.Commit(new Command.SetRoleState(
+                                alias, cluster.revision().value(), record.state())),
+                        done -> {
+                            if (done.value()) {
+                                logChanges(cluster, record.state());
+                            }
+                        },
+                        Duration.ZERO);
+                return true;
+            } else if (action instanceof Action.ReadDisabledEvents read) {
+                Epoch asked = epoch;
+                context.call(new Call.ReadDisabledEvents(read.server()), events -> events.value()
+                        .result()
+                        .filter(unused -> Objects.equals(asked, epoch))
+                        .ifPresent(memory::setDisabledEvents));
+            }
+        }
+        return false;
+    }
+
+    /** Receives the results of the operations that this round starts. One that outlasts its reparent or term says nothing about the next. */
+    BiConsumer<Action.Run, Sample<? extends Outcome<?>>> completion() {
+        Epoch started = epoch;
+        return (run, result) -> {
+            if (Objects.equals(started, epoch)) {
+                memory.completed(run, result);
+            }
+        };
+    }
+
+    // ---- the log
+
+    private void log(Action.Run run, Outcome<?> outcome) {
+        HostPort server = run.server();
+        if (outcome.state() != Outcome.State.OK) {
+            if (outcome.state() != Outcome.State.NOT_SENT
+                    && !outcome.message().equals(errors.put(server, outcome.message()))) {
+                context.log(
+                        Level.WARN, "Cannot reconcile " + server + " in " + alias + "; retrying: " + outcome.message());
+            }
+            return;
+        }
+        errors.remove(server);
+        if (run.operation() instanceof Operation.StartReceiver) {
+            context.log(Level.INFO, "Started the receiver of " + server + " in " + alias);
+        } else if (run.operation() instanceof Operation.Repoint repoint) {
+            context.log(Level.INFO, "Repointed " + server + " in " + alias + " to " + repoint.source());
+        } else if (run.operation() instanceof Operation.Fence) {
+            context.log(
+                    Level.WARN,
+                    "Fenced " + server + " in " + alias + ": it is read-only, and its clients are disconnected");
+        }
+    }
+
+    private void logChanges(RegisteredCluster cluster, RoleState next) {
+        RoleState before = cluster.roles();
+        HostPort master = cluster.master().address();
+        if (!before.members().equals(next.members())) {
+            context.log(
+                    Level.INFO,
+                    "Semi-sync set of " + alias + " changed: " + before.members() + " -> " + next.members());
+        }
+        next.all(Flag.ERRANT).stream()
+                .filter(server -> !before.has(server, Flag.ERRANT))
+                .forEach(server -> context.log(
+                        Level.WARN,
+                        "Rejoin of " + server + " in " + alias + " failed: it has transactions that " + master
+                                + " lacks"));
+        if (before.protection() != next.protection()) {
+            context.log(
+                    next.isProtected() ? Level.INFO : Level.WARN,
+                    "Protection of " + alias + " changed: "
+                            + switch (next.protection()) {
+                                case PROTECTED -> "the semi-sync replicas have every write of " + master;
+                                case UNPROTECTED -> "no automatic failover until the semi-sync replicas have every write of "
+                                        + master;
+                                case COMMITTING_ALONE -> master + " gets no semi-sync ACKs, and commits alone";
+                                case RELEASING_COMMITS -> "commits on " + master
+                                        + " hang although the replicas have them; disconnecting its clients";
+                            });
+        }
+    }
+}

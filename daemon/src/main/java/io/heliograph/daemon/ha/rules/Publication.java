@@ -1,0 +1,137 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.RoleState.Protection;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+
+/** Computes the {@link RoleState} that the log entry of a new master carries: its semi-sync set, and the work that {@link Roles} takes over. */
+final class Publication {
+
+    private final Round round;
+    private final RegisteredCluster cluster;
+    private final Reparent reparent;
+    private final HostPort old;
+    private final HostPort master;
+
+    private Publication(Round round, HostPort master) {
+        this.round = round;
+        this.cluster = round.cluster();
+        this.reparent = round.reparent();
+        this.old = reparent.from();
+        this.master = master;
+    }
+
+    /** @param master the server to publish; the old master, if that stays */
+    static RoleState of(Round round, HostPort master) {
+        return new Publication(round, master).roles();
+    }
+
+    private RoleState roles() {
+        RoleState next = cluster.roles();
+        if (master.equals(old) && !reparent.isFailover()) {
+            return next.with(master, Flag.ENABLE_EVENTS); // a switchover has changed no other server yet
+        }
+        for (HostPort server : round.view().reachable()) {
+            next = server.equals(old) ? next : Roles.noteProcess(cluster, next, server, round.at(server));
+        }
+        next = master.equals(old) ? next : withReplacedMaster(next);
+        for (HostPort server : round.servers()) {
+            if (mustRejoin(next, server)) {
+                next = next.without(server, Flag.ERRANT).with(server, Flag.REJOIN);
+                next = round.isReachable(server) ? Roles.withThreadsToStart(next, server, round.at(server)) : next;
+            }
+        }
+        SemiSync inherited = reparent.baseline().semiSync();
+        boolean mayBlockCommits =
+                inherited.requiredAcks() > 0 && inherited.timeoutMillis() > Roles.ORDINARY_TIMEOUT_MILLIS;
+        next = next.with(master, Flag.ENABLE_EVENTS)
+                .set(master, mayBlockCommits && !cluster.policy().isLossless(), Flag.ENABLE_SEMI_SYNC)
+                .withRun(
+                        master,
+                        cluster.policy().isAutomatic()
+                                ? round.at(master).server().run()
+                                : "");
+        next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
+        return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
+    }
+
+    private RoleState withReplacedMaster(RoleState state) {
+        boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
+        return state.withMaster(old, master)
+                .with(old, Flag.REPLACED, Flag.START_RECEIVER, Flag.START_APPLIER)
+                .set(old, !isReadOnly, Flag.UNFENCED)
+                .withRun(old, runOfOldMaster());
+    }
+
+    /** With automatic failover, the leader records a restart of the master sooner than it records the identities of all servers. */
+    private String runOfOldMaster() {
+        if (round.isReachable(old)) {
+            return round.at(old).server().run();
+        }
+        String recorded =
+                cluster.policy().isAutomatic() ? cluster.roles().of(old).run() : "";
+        return recorded.isEmpty()
+                ? Replicas.known(cluster, old).map(KnownServer::run).orElse("")
+                : recorded;
+    }
+
+    /** A server that the operator has detached, or has yet to rebuild, stays as it is. */
+    private boolean mustRejoin(RoleState state, HostPort server) {
+        if (server.equals(master) || round.view().isAlias(server)) {
+            return false;
+        }
+        // a switchover does not wait for the reads of third servers
+        ProbeResult last =
+                round.isReachable(server) ? round.at(server) : round.probes().get(server);
+        if (state.has(server, Flag.ERRANT)) {
+            return old.equals(last.source());
+        }
+        boolean isDetached = last.isReachable() && last.source() == null && !last.writable();
+        return !isDetached || state.has(server, Flag.REPLACED) || state.has(server, Flag.REJOIN);
+    }
+
+    /**
+     * After a switchover, the old master has every acknowledged write, and takes its successor's place in the set. After a failover, the set
+     * consists of the replicas that can be repointed now, and protects nothing until they have the new master's transactions.
+     */
+    private RoleState withSemiSyncSet(RoleState state) {
+        if (!reparent.isFailover()) {
+            return state.with(old, Flag.MEMBER)
+                    .with(cluster.roles().isProtected() ? Protection.PROTECTED : Protection.UNPROTECTED);
+        }
+        RoleState next = state;
+        for (HostPort server : round.servers()) {
+            boolean isMember =
+                    !server.equals(master) && (mayAcknowledge(state, server) || willAcknowledge(state, server));
+            next = next.set(server, isMember, Flag.MEMBER).without(server, Flag.UNVERIFIED);
+        }
+        boolean lacksAcks = next.members().stream().filter(round::isReachable).count()
+                < cluster.policy().semiSync().requiredAcks();
+        return lacksAcks && !cluster.policy().isStrict() ? next.with(Protection.COMMITTING_ALONE) : next;
+    }
+
+    /** Whether a server may have the new master as its source already, with ACKs on. */
+    private boolean mayAcknowledge(RoleState state, HostPort server) {
+        return round.isReachable(server)
+                ? master.equals(round.at(server).source())
+                        && round.at(server).server().maySendAcks()
+                : state.of(server).formerSources().contains(master);
+    }
+
+    private boolean willAcknowledge(RoleState state, HostPort server) {
+        ProbeResult replica = round.at(server);
+        return replica.isReachable()
+                && state.has(server, Flag.REJOIN)
+                && state.has(server, Flag.START_RECEIVER)
+                && Replicas.contains(round.at(master), replica)
+                && (state.has(server, Flag.MEMBER)
+                        || SemiSyncSet.isAdmissible(
+                                cluster, state, server, replica, round.now().millis()));
+    }
+}

@@ -1,0 +1,73 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.Optional;
+
+/** Decides whether {@code heliograph rejoin} may attach a server. {@link Roles} attaches it, and compares the GTID sets again. */
+public final class RejoinCheck {
+
+    private RejoinCheck() {}
+
+    /**
+     * Returns why the server cannot rejoin; empty if it can.
+     *
+     * @param view the servers as just read
+     * @param server one of the monitored servers
+     */
+    public static Optional<Blocker> blocker(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        HostPort master = cluster.master().address();
+        ProbeResult probe = view.get(server);
+        ServerStatus status = probe.server();
+        if (server.equals(master)) {
+            return blocker(Kind.INVALID_CANDIDATE, server, "is the master");
+        } else if (cluster.isChangingMaster()) {
+            return Optional.of(new Blocker(Kind.WAITING, "a switchover or failover is running"));
+        } else if (!view.get(master).writable()) {
+            return blocker(
+                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.MASTER_UNREACHABLE,
+                    master,
+                    "is the master, and accepts no writes");
+        } else if (probe.state() == ProbeResult.State.OTHER_IDENTITY) {
+            return Optional.of(new Blocker(
+                    Kind.IDENTITY_CHANGED,
+                    server,
+                    server + " has other data than before, which you must accept first",
+                    "heliograph acknowledge " + cluster.alias() + " --server " + server));
+        } else if (!probe.isReachable()) {
+            return blocker(Kind.PROBE_FAILED, server, "cannot be probed: " + probe.note());
+        } else if (probe.writable()) {
+            return Optional.of(new Blocker(
+                    Kind.SPLIT_BRAIN,
+                    server,
+                    server + " is writable",
+                    Condition.SPLIT_BRAIN.command(cluster.alias(), server)));
+        } else if (probe.isConnected()) {
+            return blocker(Kind.WRONG_SOURCE, server, "already replicates from " + probe.source());
+        } else if (!status.replicationBlockers().isEmpty()) {
+            return blocker(
+                    Kind.REPLICATION_SETTINGS,
+                    server,
+                    status.replicationBlockers().get(0));
+        }
+        GtidSet errant = status.retrieved().subtract(view.get(master).server().executed());
+        return errant.isEmpty()
+                ? Optional.empty()
+                : blocker(
+                        Kind.ERRANT_TRANSACTIONS,
+                        server,
+                        "has transactions that " + master + " lacks: " + errant
+                                + "; save them, then rebuild the server");
+    }
+
+    private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {
+        return Optional.of(new Blocker(kind, server, server + " " + text, ""));
+    }
+}

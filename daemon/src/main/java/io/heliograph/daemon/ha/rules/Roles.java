@@ -1,0 +1,502 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Operation.Acks;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The reconciler: decides the next operation that moves each server towards its role. The same rules set a cluster up, repoint the
+ * replicas after a promotion, and repair a server after its restart. {@link SemiSyncSet} decides who sends ACKs, and whether the master waits
+ * for them. {@code docs/design/reconciler.md} has the table of what the leader may change.
+ *
+ * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log always knows first, and
+ * any leader can finish what another one has begun.
+ *
+ * <h2>A replica that has restarted</h2>
+ *
+ * It starts read-only and replicating, but with semi-sync ACKs off, and it may have lost its relay log.
+ *
+ * <ol>
+ *   <li>{@link #noteProcess} records its new process. If it is still in the semi-sync set, it is now {@link Flag#UNVERIFIED}, which blocks
+ *       an automatic failover. If it had left the set while it was down, {@link SemiSyncSet#withMembers} admits it again.
+ *   <li>{@link #withRestart} finds that it needs a {@link #reconfiguration}, and sets {@link Flag#START_RECEIVER}.
+ *   <li>{@link #configure} restarts its receiver with ACKs on and, if it has lost them, with short timeouts. If that is interrupted, {@link
+ *       #startThreads} starts the receiver. Then the flag is cleared, and a receiver that stops later is the operator's business.
+ *   <li>The master commits a marker transaction. When enough members have received it, the replica is verified, and the cluster is
+ *       protected.
+ * </ol>
+ *
+ * Threads: one object serves one round, on the controller's thread.
+ */
+public final class Roles {
+
+    /** A rejoined master must stay free of errant transactions this long: MariaDB lets privileged users bypass {@code read_only}. */
+    private static final Duration REJOIN_QUIET_PERIOD = Duration.ofSeconds(3);
+
+    /** How long a rejoin waits for a receiver to connect, or for an intermediate master to respond. */
+    private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(8);
+
+    /** When an intermediate master has been down this long, its replicas are repointed to the master. */
+    private static final Duration ORPHAN_DELAY = Duration.ofSeconds(10);
+
+    /** With at most this semi-sync timeout, the default of the servers, a master without ACKs is left to fall back by itself. */
+    static final long ORDINARY_TIMEOUT_MILLIS = 10_000;
+
+    private static final List<Action> POLL = List.of(new Action.Poll());
+
+    private final RegisteredCluster cluster;
+    private final RoleState state;
+    private final ClusterView view;
+    private final ClusterView probes;
+    private final RoleMemory memory;
+    private final long pausedUntil;
+    private final Now now;
+    private final HostPort master;
+    private final SemiSyncSet semiSync;
+
+    /**
+     * @param cluster must be monitored
+     * @param view locked reads; or the periodic probes, to find out whether it is worth taking the locks
+     * @param probes this node's periodic probes, which tell since when a server is down, and whether its port refuses connections
+     * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
+     */
+    public Roles(
+            RegisteredCluster cluster,
+            ClusterView view,
+            ClusterView probes,
+            RoleMemory memory,
+            long pausedUntil,
+            Now now) {
+        this.cluster = cluster;
+        this.state = cluster.roles();
+        this.view = view;
+        this.probes = probes;
+        this.memory = memory;
+        this.pausedUntil = pausedUntil;
+        this.now = now;
+        this.master = cluster.master().address();
+        this.semiSync = new SemiSyncSet(cluster, view, probes, memory, now);
+    }
+
+    /** Returns one {@link Action.Record}, or the operations that are due; empty if there is nothing to do or to wait for. */
+    public List<Action> next() {
+        if (pausedUntil >= ReplicatedState.INDEFINITELY && cluster.reparentOrNull() == null) {
+            return List.of(); // the group was restored, and the operator has not confirmed its masters
+        }
+        RoleState next = nextState();
+        if (!next.equals(state)) {
+            return List.of(new Action.Record(next));
+        }
+        List<Action> actions = new ArrayList<>(fenceReplacedMasters());
+        if (!cluster.isChangingMaster()) {
+            actions.addAll(Round.firstOf(semiSync::release, this::maintainMaster));
+        }
+        if (hasWritableMaster()) {
+            replicas().forEach(server -> actions.addAll(maintainReplica(server)));
+        }
+        return actions.stream().distinct().toList();
+    }
+
+    /** The operations that repoint the replicas while their master is being promoted, whose first commit needs their ACKs. */
+    List<Action> repointing() {
+        return replicas().stream()
+                .filter(server -> state.has(server, Flag.REJOIN))
+                .flatMap(server -> rejoin(server).stream())
+                .filter(Action.Run.class::isInstance)
+                .toList();
+    }
+
+    private boolean hasWritableMaster() {
+        return at(master).writable() && !cluster.isChangingMaster();
+    }
+
+    // ---- what the log must know
+
+    private RoleState nextState() {
+        RoleState next = state;
+        for (HostPort server : replicas()) {
+            next = hasWritableMaster() || state.has(server, Flag.REPLACED)
+                    ? noteProcess(cluster, next, server, at(server))
+                    : next;
+        }
+        if (!hasWritableMaster()) {
+            return next;
+        }
+        next = withFinishedPromotion(
+                cluster.policy().isAutomatic()
+                        ? next.withRun(master, at(master).server().run())
+                        : next);
+        for (HostPort server : replicas()) {
+            next = withRejoin(next, server);
+        }
+        next = semiSync.withMembers(next, server -> mayRejoin(server) && !hasDiverged(server));
+        for (HostPort server : replicas()) {
+            next = withRestart(next, server);
+        }
+        return semiSync.withProtection(next);
+    }
+
+    /** Records that a reachable replica has restarted, and that a replaced master is read-only. */
+    static RoleState noteProcess(RegisteredCluster cluster, RoleState state, HostPort server, ProbeResult replica) {
+        boolean isReplaced = state.has(server, Flag.REPLACED);
+        if (isReplaced ? replica.writable() : !cluster.policy().isLossless()) {
+            return state;
+        }
+        String before = state.of(server).run();
+        RoleState next = state.without(server, Flag.UNFENCED)
+                .withRun(server, replica.server().run());
+        if (before.equals(replica.server().run()) || !cluster.policy().isLossless()) {
+            return next;
+        }
+        return next.set(server, state.has(server, Flag.MEMBER), Flag.UNVERIFIED)
+                .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
+    }
+
+    private RoleState withFinishedPromotion(RoleState next) {
+        boolean hasSemiSync =
+                !inheritsSemiSync() || (at(master).server().isSemiSyncMaster() && semiSync.hasEnoughAcks());
+        RoleState rest = hasSemiSync ? next.without(master, Flag.ENABLE_SEMI_SYNC) : next;
+        return memory.hasEnabledEvents() ? rest.without(master, Flag.ENABLE_EVENTS) : rest;
+    }
+
+    /** Begins or ends the rejoin of a server. */
+    private RoleState withRejoin(RoleState next, HostPort server) {
+        if (!next.has(server, Flag.REJOIN)) {
+            if (at(server).isConnected() && master.equals(Replicas.topOf(server, view)) && !hasDiverged(server)) {
+                return next.without(server, Flag.ERRANT, Flag.REPLACED, Flag.UNFENCED); // the operator has attached it
+            }
+            return isOrphan(server) ? withThreadsToStart(next.with(server, Flag.REJOIN), server, at(server)) : next;
+        }
+        if (isWritableElsewhere(server)) {
+            return next;
+        }
+        if (hasDiverged(server)) {
+            return next.with(server, Flag.ERRANT).without(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER);
+        }
+        if (!isAttached(server)) {
+            return mayRejoin(server) ? withThreadsToStart(next, server, at(server)) : next;
+        }
+        boolean isOver = !next.has(server, Flag.START_RECEIVER)
+                && !next.has(server, Flag.START_APPLIER)
+                && awaitRejoin(server).isEmpty();
+        return isOver ? next.without(server, Flag.REJOIN, Flag.REPLACED, Flag.UNFENCED) : next;
+    }
+
+    /** Records which threads are to run after a server has been repointed: those that the operator has not stopped. */
+    static RoleState withThreadsToStart(RoleState state, HostPort server, ProbeResult replica) {
+        if (replica.source() == null) {
+            return state.with(server, Flag.START_RECEIVER, Flag.START_APPLIER);
+        }
+        boolean isApplying =
+                Replicas.isApplierRunning(replica) || replica.server().hasApplierError();
+        // unless the reparent has recorded its threads when it began, a failover may have stopped the receiver
+        boolean isReceiving =
+                Replicas.isReceiverStarted(replica) || (isApplying && !state.has(server, Flag.START_APPLIER));
+        RoleState next = isReceiving ? state.with(server, Flag.START_RECEIVER) : state;
+        return isApplying ? next.with(server, Flag.START_APPLIER) : next;
+    }
+
+    /** Records the threads that a {@link #reconfiguration} stops, and forgets those that run again. */
+    private RoleState withRestart(RoleState next, HostPort server) {
+        ProbeResult replica = at(server);
+        if (next.has(server, Flag.REJOIN) && !isAttached(server)) {
+            return next;
+        }
+        Optional<Operation.ConfigureReplica> change = reconfiguration(next, server);
+        if (change.isPresent()) {
+            RoleState restarting = Replicas.isReceiverStarted(replica) ? next.with(server, Flag.START_RECEIVER) : next;
+            return change.get().setsTimeouts() && replica.server().mustDrainForTimeouts()
+                    ? restarting.with(server, Flag.START_APPLIER)
+                    : restarting;
+        }
+        boolean isDetached = replica.source() == null || next.has(replica.source(), Flag.REPLACED);
+        RoleState rest = isDetached || Replicas.isReceiverStarted(replica) || memory.hasStartedReceiver(server)
+                ? next.without(server, Flag.START_RECEIVER)
+                : next;
+        return isDetached || Replicas.isApplierRunning(replica) || memory.hasStartedApplier(server)
+                ? rest.without(server, Flag.START_APPLIER)
+                : rest;
+    }
+
+    // ---- replaced masters
+
+    /**
+     * The process that was replaced is fenced in every phase, even while an operator may be promoting a server by hand. A later process is
+     * fenced if it has started writable beside a working master. One that was seen read-only has been made writable by the operator.
+     */
+    private List<Action> fenceReplacedMasters() {
+        return replicas().stream()
+                .filter(server -> state.has(server, Flag.REPLACED) && at(server).writable())
+                .filter(server ->
+                        at(server).server().run().equals(state.of(server).run())
+                                ? state.has(server, Flag.UNFENCED)
+                                : hasWritableMaster())
+                .flatMap(server -> Round.run(server, new Operation.Fence()).stream())
+                .toList();
+    }
+
+    // ---- the master
+
+    private List<Action> maintainMaster() {
+        return at(master).writable()
+                ? Round.firstOf(semiSync::maintainMaster, this::inheritSemiSync, this::enableEvents)
+                : List.of();
+    }
+
+    private boolean inheritsSemiSync() {
+        return state.has(master, Flag.ENABLE_SEMI_SYNC) && !cluster.policy().isLossless();
+    }
+
+    /** Without lossless automatic failover, semi-sync is the operator's. But a promotion must not leave commits waiting for nobody. */
+    private List<Action> inheritSemiSync() {
+        boolean isOn = at(master).server().isSemiSyncMaster();
+        return inheritsSemiSync() && (isOn ? semiSync.mustCommitAlone() : semiSync.hasEnoughAcks())
+                ? Round.run(master, new Operation.SetSemiSync(!isOn))
+                : List.of();
+    }
+
+    /** Only while commits can complete, because {@code ALTER EVENT} would block, too. */
+    private List<Action> enableEvents() {
+        Reparent reparent = cluster.reparentOrNull();
+        ServerStatus status = at(master).server();
+        boolean mayBlock = status.isSemiSyncMaster()
+                && status.semiSyncTimeoutMillis() > ORDINARY_TIMEOUT_MILLIS
+                && !semiSync.hasEnoughAcks();
+        if (reparent == null || !state.has(master, Flag.ENABLE_EVENTS) || mayBlock || !mayRejoin(master)) {
+            return List.of();
+        }
+        Set<String> disabled = memory.disabledEvents();
+        if (disabled != null || !servers().contains(reparent.from())) {
+            return Round.run(master, new Operation.EnableEvents(Objects.requireNonNullElse(disabled, Set.of())));
+        }
+        if (view.isReachable(reparent.from())) {
+            return List.of(new Action.ReadDisabledEvents(reparent.from()));
+        }
+        return memory.hasUnknownEvents() ? List.of() : Round.run(master, new Operation.EnableEvents(null));
+    }
+
+    // ---- the replicas
+
+    private List<Action> maintainReplica(HostPort server) {
+        if (state.has(server, Flag.REJOIN)) {
+            return rejoin(server);
+        }
+        return Round.firstOf(
+                () -> configure(server),
+                () -> startThreads(server),
+                () -> restartEndedReceiver(server),
+                () -> makeReadOnly(server));
+    }
+
+    private List<Action> rejoin(HostPort server) {
+        ProbeResult replica = at(server);
+        if (isWritableElsewhere(server)) {
+            // without a running applier, it is a replaced master, or an operator has promoted it
+            return mayRejoin(server) && !Replicas.isPromoted(replica)
+                    ? Round.run(server, new Operation.Fence())
+                    : List.of();
+        }
+        if (hasDiverged(server)) {
+            return List.of();
+        }
+        if (isAttached(server)) {
+            return Round.firstOf(() -> configure(server), () -> startThreads(server), () -> awaitRejoin(server));
+        }
+        return mayRejoin(server) && withThreadsToStart(state, server, replica).equals(state)
+                ? Round.run(
+                        server,
+                        new Operation.Repoint(
+                                master,
+                                replica.errant(),
+                                acks(state, server),
+                                state.has(server, Flag.START_RECEIVER),
+                                state.has(server, Flag.START_APPLIER)))
+                : List.of();
+    }
+
+    /** Returns an empty list once an attached server needs no more attention. */
+    private List<Action> awaitRejoin(HostPort server) {
+        ProbeResult replica = at(server);
+        Duration waited = memory.rejoinTime(server, now.monotonic());
+        if (waited.compareTo(REJOIN_TIMEOUT) < 0 && Replicas.isReceiverStarted(replica) && !replica.isConnected()) {
+            String error = replica.server().sources().get(0).error();
+            return Round.await(
+                    server,
+                    "is not connected to " + replica.source() + " yet" + (error.isEmpty() ? "" : ": " + error),
+                    "");
+        }
+        boolean isEarly = state.has(server, Flag.REPLACED) && waited.compareTo(REJOIN_QUIET_PERIOD) < 0;
+        return isEarly || !view.isReachable(replica.source()) ? POLL : List.of();
+    }
+
+    private List<Action> configure(HostPort server) {
+        return reconfiguration(state, server)
+                .map(change -> Round.run(server, change))
+                .orElse(List.of());
+    }
+
+    /** The change that a replica's ACKs and timeouts need; empty if they are correct, or cannot be changed now. */
+    private Optional<Operation.ConfigureReplica> reconfiguration(RoleState current, HostPort server) {
+        ProbeResult replica = at(server);
+        ServerStatus status = replica.server();
+        boolean isStarted = Replicas.isReceiverStarted(replica);
+        if (replica.source() == null || (isStarted && !status.canRestartReceiver())) {
+            return Optional.empty();
+        }
+        Acks wanted =
+                master.equals(replica.source()) && (cluster.policy().isLossless() || current.has(server, Flag.REJOIN))
+                        ? acks(current, server)
+                        : Acks.UNCHANGED;
+        boolean changesAcks =
+                switch (wanted) {
+                    case ON -> !status.isAcknowledging() && (isStarted || current.has(server, Flag.START_RECEIVER));
+                    case OFF -> status.maySendAcks();
+                    case UNCHANGED -> false;
+                };
+        boolean setsTimeouts = ownsSettings(server)
+                && status.canSetTimeouts()
+                && status.hasSlowTimeouts()
+                && semiSync.canSpare(current, server);
+        return Optional.of(new Operation.ConfigureReplica(changesAcks ? wanted : Acks.UNCHANGED, setsTimeouts))
+                .filter(change ->
+                        (changesAcks || setsTimeouts) && !memory.hasJustTried(server, status, change, now.monotonic()));
+    }
+
+    /** Without lossless automatic failover, the replicas that sent ACKs to the old master send them to the new one. */
+    private Acks acks(RoleState current, HostPort server) {
+        if (cluster.policy().isLossless()) {
+            return semiSync.acks(current, server);
+        }
+        Reparent reparent = cluster.reparentOrNull();
+        return reparent != null
+                        && reparent.baseline().semiSync().servers().contains(server)
+                        && at(server).server().supportsSemiSync()
+                ? Acks.ON
+                : Acks.UNCHANGED;
+    }
+
+    /** Finishes a restart, also during a pause or maintenance. */
+    private List<Action> startThreads(HostPort server) {
+        if (state.has(server, Flag.START_APPLIER) && !Replicas.isApplierRunning(at(server))) {
+            return Round.run(server, new Operation.StartApplier());
+        }
+        return state.has(server, Flag.START_RECEIVER) && !Replicas.isReceiverStarted(at(server))
+                ? Round.run(server, new Operation.StartReceiver())
+                : List.of();
+    }
+
+    private List<Action> restartEndedReceiver(HostPort server) {
+        return ownsSettings(server)
+                        && master.equals(at(server).source())
+                        && memory.hasReceiverGivenUp(server, at(server).server(), now.monotonic())
+                ? Round.run(server, new Operation.StartReceiver())
+                : List.of();
+    }
+
+    /** A server that does not replicate may have been promoted by hand. */
+    private List<Action> makeReadOnly(HostPort server) {
+        ProbeResult replica = at(server);
+        return ownsSettings(server)
+                        && replica.receiving()
+                        && replica.server().isReplicating()
+                        && !replica.server().isReadOnlyForAll()
+                ? Round.run(server, new Operation.SetReadOnly())
+                : List.of();
+    }
+
+    // ---- facts
+
+    /** Whether the leader maintains the settings of this replica now. */
+    private boolean ownsSettings(HostPort server) {
+        return cluster.policy().isAutomatic()
+                && !isOperators(server)
+                && view.get(at(server).source()).state() != ProbeResult.State.NOT_PROBED;
+    }
+
+    /** A reparent that has begun completes, despite a pause or maintenance. */
+    private boolean mayRejoin(HostPort server) {
+        return cluster.isReparenting() || !isOperators(server);
+    }
+
+    private boolean isOperators(HostPort server) {
+        return pausedUntil > now.millis() || cluster.isInMaintenance(server, now.millis());
+    }
+
+    private boolean isOrphan(HostPort server) {
+        ProbeResult replica = at(server);
+        ProbeResult source = probes.get(replica.source());
+        return !state.has(server, Flag.ERRANT)
+                && ownsSettings(server)
+                && Replicas.isReceiverStarted(replica)
+                && !replica.isConnected()
+                && !view.isReachable(replica.source())
+                && source.isDown()
+                && source.sinceMillis() > ORPHAN_DELAY.toMillis();
+    }
+
+    private boolean isWritableElsewhere(HostPort server) {
+        return at(server).writable() && !master.equals(at(server).source());
+    }
+
+    /** Whether a server has the master as its source, or an intermediate master that it may keep. */
+    private boolean isAttached(HostPort server) {
+        HostPort source = at(server).source();
+        if (source == null || source.equals(master)) {
+            return source != null;
+        }
+        if (!Replicas.mayBeIntermediateMaster(cluster, source, server) || Candidates.isNoPromote(cluster, source)) {
+            return false;
+        }
+        return view.isReachable(source)
+                ? Replicas.isReplica(at(source))
+                // it has missed this round, but is alive, and may be busy being repointed
+                : at(server).receiving()
+                        && memory.rejoinTime(server, now.monotonic()).compareTo(REJOIN_TIMEOUT) < 0;
+    }
+
+    /** Whether a server has transactions that keep it from being a replica of the master. */
+    private boolean hasDiverged(HostPort server) {
+        ServerStatus status = at(server).server();
+        ServerStatus source = at(master).server();
+        if (isAttached(server)) {
+            // a privileged client can have written to the old master after its demotion
+            return state.has(server, Flag.REPLACED) && !source.executed().contains(status.everOriginated());
+        }
+        GtidSet needed = status.retrieved().subtract(at(server).errant());
+        if (master.equals(Replicas.topOf(server, view))) {
+            // through the old master, it can have received what the master committed after this round had read it
+            needed = needed.subtract(needed.of(source.id()));
+        }
+        return !source.executed().contains(needed);
+    }
+
+    private List<HostPort> replicas() {
+        return view.reachable().stream()
+                .filter(server -> !server.equals(master))
+                .toList();
+    }
+
+    private List<HostPort> servers() {
+        return cluster.monitoring().orElseThrow().servers();
+    }
+
+    private ProbeResult at(HostPort server) {
+        return view.get(server);
+    }
+}

@@ -1,0 +1,386 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.RoleState.Protection;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Operation.Acks;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The part of {@link Roles} that keeps the invariant of {@link RoleState}, and keeps commits flowing. Patroni's synchronous mode orders its
+ * changes in the same way.
+ *
+ * <ul>
+ *   <li><b>Enter:</b> the log first, the ACKs second.
+ *   <li><b>Leave:</b> first a proof that the server sends no more ACKs; then enough other members receive a marker transaction that was
+ *       written after that proof; the log last. So no server leaves while the master is unreachable.
+ *   <li><b>Commit alone:</b> the log first, then semi-sync goes off. The master's own timeout stays a day, so that a master which the leader
+ *       cannot reach always blocks.
+ *   <li><b>Protect:</b> semi-sync goes on, enough members receive a marker, and with it every earlier commit; the log last.
+ * </ul>
+ */
+final class SemiSyncSet {
+
+    /** After this time without an ACK, the master commits alone, unless the policy is strict. */
+    static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * What was true before a marker was written, and what its arrival therefore proves.
+     *
+     * @param version of the {@link RoleState}
+     * @param protects whether every later commit waits for the ACKs of members
+     * @param leaving members that send no ACKs
+     */
+    record Claim(long version, boolean protects, List<HostPort> leaving) {}
+
+    private final RegisteredCluster cluster;
+    private final FailoverPolicy policy;
+    private final RoleState state;
+    private final ClusterView view;
+    private final ClusterView probes;
+    private final RoleMemory memory;
+    private final Now now;
+    private final HostPort master;
+    private final ServerStatus source;
+
+    SemiSyncSet(RegisteredCluster cluster, ClusterView view, ClusterView probes, RoleMemory memory, Now now) {
+        this.cluster = cluster;
+        this.policy = cluster.policy();
+        this.state = cluster.roles();
+        this.view = view;
+        this.probes = probes;
+        this.memory = memory;
+        this.now = now;
+        this.master = cluster.master().address();
+        this.source = view.get(master).server();
+    }
+
+    // ---- entering
+
+    /**
+     * Admits the replicas that are to send ACKs, and those that do so already.
+     *
+     * @param mayRejoin whether a server that is to be repointed can be repointed now
+     */
+    RoleState withMembers(RoleState current, Predicate<HostPort> mayRejoin) {
+        RoleState next = current;
+        for (HostPort server : policy.isLossless() ? replicas().toList() : List.<HostPort>of()) {
+            ProbeResult replica = view.get(server);
+            next = next.without(server, Flag.DECLARED_STOPPED);
+            next = isDirect(server) ? next.withFormerSources(server, List.of()) : next;
+            boolean willReceive = next.has(server, Flag.REJOIN)
+                    ? next.has(server, Flag.START_RECEIVER) && mayRejoin.test(server)
+                    : isDirect(server) && replica.server().isReplicating();
+            if (next.has(server, Flag.MEMBER)) {
+                continue;
+            } else if (isDirect(server) && replica.server().maySendAcks()) {
+                // it may be the only one that has some write
+                next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+            } else if (willReceive && isAdmissible(cluster, next, server, replica, now.millis())) {
+                next = next.with(server, Flag.MEMBER);
+            }
+        }
+        return next;
+    }
+
+    /** Whether a reachable server should send ACKs, and could pass on what it acknowledges. */
+    static boolean isAdmissible(
+            RegisteredCluster cluster, RoleState state, HostPort server, ProbeResult replica, long millis) {
+        return isWanted(cluster, state, server, millis)
+                && replica.server().supportsSemiSync()
+                && replica.errant().isEmpty()
+                && !Replicas.isPromoted(replica)
+                && Candidates.hasUsableRelayLog(replica);
+    }
+
+    private static boolean isWanted(RegisteredCluster cluster, RoleState state, HostPort server, long millis) {
+        return cluster.policy().semiSync().servers().contains(server)
+                && !cluster.isInMaintenance(server, millis)
+                && !state.has(server, Flag.ERRANT);
+    }
+
+    private boolean isWanted(HostPort server) {
+        return isWanted(cluster, state, server, now.millis());
+    }
+
+    /** What the replica side of semi-sync should be on a server. A member that is to leave keeps its ACKs while the master needs them. */
+    Acks acks(RoleState current, HostPort server) {
+        ServerStatus status = view.get(server).server();
+        if (!current.has(server, Flag.MEMBER)) {
+            return Acks.OFF;
+        } else if (!status.run().equals(current.of(server).run())) {
+            return Acks.UNCHANGED; // the log must first learn how the server has started
+        } else if (isWanted(server)) {
+            return Acks.ON;
+        }
+        boolean isSpare = hasReplacement(cluster, view, server, now.millis())
+                && (!status.maySendAcks()
+                        || isEnough(acknowledging().filter(this::isWanted).filter(this::keepsUp)));
+        return isSpare ? Acks.OFF : Acks.ON;
+    }
+
+    /** Whether enough other members, none of them in maintenance, send ACKs. A lost connection does not matter: the master may be dead. */
+    static boolean hasReplacement(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
+        return cluster.roles().members().stream()
+                        .filter(other -> !other.equals(server) && isWanted(cluster, cluster.roles(), other, millis))
+                        .map(view::get)
+                        .filter(other -> cluster.master().address().equals(other.source())
+                                && Replicas.isReceiverStarted(other)
+                                && other.server().isAcknowledging())
+                        .count()
+                >= cluster.policy().semiSync().requiredAcks();
+    }
+
+    /** Whether no commit has to wait while this replica's receiver restarts. */
+    boolean canSpare(RoleState current, HostPort server) {
+        return !source.isSemiSyncMaster()
+                || acknowledging().noneMatch(server::equals)
+                || isEnough(acknowledging()
+                        .filter(other ->
+                                !other.equals(server) && !current.has(other, Flag.START_RECEIVER) && keepsUp(other)));
+    }
+
+    // ---- leaving
+
+    /** Whether there is proof that a member sends no ACK until it is admitted again. Silence is none: it may still reach the master. */
+    private boolean hasStoppedAcks(HostPort server) {
+        ProbeResult replica = view.get(server);
+        if (replica.isReachable()) {
+            return !state.has(server, Flag.REJOIN)
+                    && !state.has(server, Flag.START_RECEIVER)
+                    && (!isDirect(server) || (!replica.server().maySendAcks() && !isWanted(server)));
+        }
+        boolean hasEnded = probes.get(server).state() == ProbeResult.State.REFUSING
+                && !state.has(server, Flag.STARTS_WITH_ACKS)
+                && source.semiSyncClients() == acknowledging().count();
+        return hasEnded || state.has(server, Flag.DECLARED_STOPPED) || view.isAlias(server);
+    }
+
+    /** Returns the cluster as it will be when the reachable replicas in maintenance have left the set; for forecasts only. */
+    static RegisteredCluster settled(RegisteredCluster cluster, ClusterView view, long millis) {
+        RoleState next = cluster.roles();
+        for (HostPort server : cluster.roles().members()) {
+            boolean isLeaving = view.isReachable(server)
+                    && cluster.isInMaintenance(server, millis)
+                    && hasReplacement(cluster, view, server, millis);
+            next = isLeaving ? next.without(server, Flag.MEMBER) : next;
+        }
+        return cluster.withRoles(next);
+    }
+
+    // ---- protection
+
+    /** Adds the change of the protection that is due, or else what the last marker has proven. */
+    RoleState withProtection(RoleState next) {
+        if (state.protection() == Protection.RELEASING_COMMITS) {
+            return hasHungCommits() ? next : next.with(Protection.UNPROTECTED);
+        } else if (!policy.isLossless()) {
+            return next;
+        } else if (state.protection() == Protection.COMMITTING_ALONE) {
+            boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
+            return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
+        } else if (!policy.isStrict() && mustCommitAlone()) {
+            return next.with(Protection.COMMITTING_ALONE);
+        } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
+            return next.with(Protection.RELEASING_COMMITS);
+        } else if (state.isProtected()
+                && (!waitsForAcks(source, policy)
+                        || (hasUnknownClients(cluster, view) && memory.hasHadUnknownClients()))) {
+            return next.unprotected();
+        }
+        return next.equals(state) ? withMarker() : next;
+    }
+
+    private RoleState withMarker() {
+        Claim claim = claim();
+        GtidSet marker = memory.marker(claim).orElse(null);
+        if (marker == null
+                || !isEnough(replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER)
+                                && !claim.leaving().contains(server)
+                                && view.get(server).server().retrieved().contains(marker)))) {
+            return state;
+        }
+        RoleState next = claim.protects() ? state.with(Protection.PROTECTED) : state;
+        for (HostPort server : state.members()) {
+            // whatever a member has lost, those with the marker have it
+            next = next.without(server, Flag.UNVERIFIED)
+                    .set(server, !claim.leaving().contains(server), Flag.MEMBER);
+        }
+        return next;
+    }
+
+    Claim claim() {
+        return new Claim(
+                state.version(),
+                state.protection() == Protection.UNPROTECTED
+                        && waitsForAcks(source, policy)
+                        && !hasUnknownClients(cluster, view),
+                state.members().stream().filter(this::hasStoppedAcks).toList());
+    }
+
+    /** Whether the commits of a master wait for as many ACKs, and for as long, as a lossless failover assumes. */
+    static boolean waitsForAcks(ServerStatus master, FailoverPolicy policy) {
+        return master.fencingAcks() >= policy.semiSync().requiredAcks() && !master.hasFallenBack();
+    }
+
+    /** Whether the master counts more semi-sync replicas than the set explains. It notices late that a silent one has gone. */
+    static boolean hasUnknownClients(RegisteredCluster cluster, ClusterView view) {
+        RoleState state = cluster.roles();
+        long explained = state.servers().keySet().stream()
+                .filter(server -> view.isReachable(server)
+                        ? state.has(server, Flag.MEMBER)
+                                && Replicas.isReceiverStarted(view.get(server))
+                                && view.get(server).server().maySendAcks()
+                        : state.has(server, Flag.MEMBER) || state.has(server, Flag.DECLARED_STOPPED))
+                .count();
+        return view.get(cluster.master().address()).server().semiSyncClients() > explained;
+    }
+
+    // ---- operations on the master
+
+    List<Action> maintainMaster() {
+        if (!policy.isLossless()) {
+            return List.of();
+        }
+        boolean hasReplicas = isEnough(acknowledging());
+        if (state.protection() == Protection.COMMITTING_ALONE) {
+            return source.isSemiSyncMaster() && mayReleaseCommits()
+                    ? Round.run(master, new Operation.SetSemiSync(false))
+                    : poll(hasReplicas);
+        }
+        if (!waitsForAcks(source, policy) || !source.failoverWarnings().isEmpty()) {
+            // a strict master waits for replicas that are down, but not for those that are about to send ACKs
+            boolean blocksWrites = policy.isStrict()
+                    && replicas()
+                            .noneMatch(server ->
+                                    state.has(server, Flag.MEMBER) && Replicas.isReceiverStarted(view.get(server)));
+            return hasEnoughAcks() || blocksWrites
+                    ? Round.run(
+                            master,
+                            new Operation.ConfigureMaster(
+                                    policy.semiSync().requiredAcks(),
+                                    policy.semiSync().timeoutMillis()))
+                    : poll(hasReplicas);
+        }
+        if (hasHungCommits()) {
+            return poll(hasReplicas);
+        }
+        Claim claim = claim();
+        boolean needsMarker = claim.protects()
+                || !claim.leaving().isEmpty()
+                || !state.all(Flag.UNVERIFIED).isEmpty();
+        return needsMarker && hasEnoughAcks() && memory.marker(claim).isEmpty()
+                ? Round.run(master, new Operation.WriteMarker())
+                : poll(needsMarker && hasReplicas);
+    }
+
+    /**
+     * Ends commits that wait although the replicas have them, without letting any other commit return with one copy. MariaDB's replicas
+     * never acknowledge what they received before their ACKs were enabled.
+     */
+    List<Action> release() {
+        ProbeResult current = view.get(master);
+        if (state.protection() != Protection.RELEASING_COMMITS || !current.isReachable() || !mayReleaseCommits()) {
+            return List.of();
+        }
+        if (current.writable()) {
+            return Round.run(master, new Operation.Fence());
+        }
+        // a master that has restarted meanwhile may have lost transactions, and needs a failover
+        return current.source() == null && source.run().equals(state.of(master).run())
+                ? Round.run(
+                        master,
+                        new Operation.Promote(
+                                policy.semiSync().requiredAcks(),
+                                policy.semiSync().timeoutMillis()))
+                : List.of();
+    }
+
+    private static List<Action> poll(boolean isWorthIt) {
+        return isWorthIt ? List.of(new Action.Poll()) : List.of();
+    }
+
+    // ---- commits that wait
+
+    /** Whether the master has gone without ACKs for too long, and nothing suggests that this is how it is being fenced. */
+    boolean mustCommitAlone() {
+        boolean lacksAcks =
+                memory.hasLackedAcksFor(ACK_TIMEOUT) && (source.waitingCommits() > 0 || source.lacksSemiSyncClients());
+        return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
+    }
+
+    /** An operator, or another tool, fences a master in the same way: by taking its replicas away. */
+    private boolean mayReleaseCommits() {
+        return Replicas.rival(cluster, view, server -> state.has(server, Flag.REPLACED))
+                        .isEmpty()
+                && replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER))
+                        .noneMatch(server -> view.get(server).writable()
+                                || !(isDirect(server)
+                                        || state.has(server, Flag.REJOIN)
+                                        || state.has(server, Flag.ERRANT)));
+    }
+
+    private boolean hasHungCommits() {
+        return source.isSemiSyncMaster()
+                && source.waitingCommits() > 0
+                && memory.hasLackedAcksFor(RoleMemory.HUNG_AFTER);
+    }
+
+    private boolean areReceivedCommitsStuck() {
+        return hasReceivedHungCommits() && memory.haveReceivedCommitsHung();
+    }
+
+    boolean hasReceivedHungCommits() {
+        return hasHungCommits()
+                && isEnough(acknowledging()
+                        .filter(server -> source.areWaitingCommitsIn(
+                                view.get(server).server().retrieved())));
+    }
+
+    // ---- facts
+
+    /** Whether a commit would get its ACKs at once. */
+    boolean hasEnoughAcks() {
+        return !source.lacksSemiSyncClients() && isEnough(acknowledging().filter(this::keepsUp));
+    }
+
+    private boolean isEnough(Stream<HostPort> servers) {
+        return servers.count() >= Math.max(policy.semiSync().requiredAcks(), source.requiredAcks());
+    }
+
+    /** The replicas that are connected to the master, with ACKs on. */
+    private Stream<HostPort> acknowledging() {
+        return replicas()
+                .filter(server -> isDirect(server)
+                        && view.get(server).isConnected()
+                        && view.get(server).server().isAcknowledging());
+    }
+
+    /** A replica with a full disk is connected, too. Periodic probes differ too much in age to tell. */
+    private boolean keepsUp(HostPort server) {
+        return view.basis() != ClusterView.Basis.LOCKED_READS
+                || view.get(server).server().retrieved().contains(memory.recentPosition());
+    }
+
+    private boolean isDirect(HostPort server) {
+        return master.equals(view.get(server).source());
+    }
+
+    private Stream<HostPort> replicas() {
+        return view.reachable().stream().filter(server -> !server.equals(master));
+    }
+}

@@ -1,0 +1,200 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Checks whether a cluster can have automatic failover with the requested settings, and chooses the replicas that are to send ACKs. It
+ * changes nothing: once the {@link #policy} is committed, {@link Roles} sets the servers up.
+ */
+public final class SetupCheck {
+
+    private final RegisteredCluster cluster;
+    private final ClusterSettings next;
+    private final ClusterView view;
+    private final HostPort master;
+    private final ServerStatus source;
+    private final List<HostPort> ackReplicas = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
+
+    /**
+     * @param cluster as it is now; may be unmonitored
+     * @param next the requested settings
+     * @param view the servers as just read; must include the master
+     */
+    public SetupCheck(RegisteredCluster cluster, ClusterSettings next, ClusterView view) {
+        this.cluster = cluster;
+        this.next = next;
+        this.view = view;
+        this.master = cluster.master().address();
+        this.source = status(master);
+        for (HostPort server : view.reachable()) {
+            ServerStatus status = status(server);
+            // while any replica is connected, the master does not count as dead
+            if (status.isDelayed()
+                    && status.hasLongNetTimeout()
+                    && status.mustDrainForTimeouts()
+                    && !isAccepted(cluster, next, server)) {
+                problems.add(server + " needs " + String.join(", ", missingOnReplica(server))
+                        + ", which you must set yourself: it is delayed, and MariaDB would discard its relay log");
+            }
+        }
+        if (!isAsynchronous()) {
+            chooseAckReplicas();
+        } else if (source.fencingAcks() > 0) {
+            problems.add(
+                    master + " waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none");
+        }
+    }
+
+    /**
+     * Whether automatic failover of this kind is on already, and has accepted this server. The server's state is then the reconciler's
+     * business, and no reason to refuse another change.
+     */
+    public static boolean isAccepted(RegisteredCluster cluster, ClusterSettings next, HostPort server) {
+        return cluster.policy().isAutomatic()
+                && cluster.policy().isLossless() == (next.policy().maxDataLossMillis() == 0)
+                && cluster.monitoring().orElseThrow().servers().contains(server);
+    }
+
+    private void chooseAckReplicas() {
+        List<HostPort> replicas =
+                next.servers().stream().filter(server -> !server.equals(master)).toList();
+        List<HostPort> sending = replicas.stream()
+                .filter(server -> status(server).isSemiSyncReplica())
+                .toList();
+        boolean isOn = cluster.policy().isLossless();
+        if (!isOn && source.semiSyncClients() > sending.size()) {
+            problems.add(
+                    master + " has " + source.semiSyncClients() + " semi-synchronous replicas, but " + sending.size()
+                            + " of them are monitored: an unknown one could have the only copy of a transaction");
+        }
+        replicas.stream()
+                .filter(server -> sending.contains(server)
+                        || cluster.policy().semiSync().servers().contains(server))
+                .forEach(ackReplicas::add);
+        int needed = requiredAcks() + 1;
+        List<HostPort> spare = replicas.stream()
+                .filter(server -> !ackReplicas.contains(server)
+                        && master.equals(view.get(server).source()))
+                .filter(server -> Candidates.hasUsableRelayLog(view.get(server))
+                        && status(server).supportsSemiSync())
+                .toList();
+        // an operator who has set semi-sync up may have left replicas out on purpose
+        boolean takesAll = (!isOn && !source.isSemiSyncMaster()) || ackReplicas.size() < needed;
+        RegisteredCluster planned = cluster.withPolicy(next.policy());
+        spare.stream()
+                .filter(server -> !Candidates.isNoPromote(planned, server)
+                        && (takesAll || (isOn && !isAccepted(cluster, next, server))))
+                .forEach(ackReplicas::add);
+        spare.stream()
+                .filter(server -> Candidates.isNoPromote(planned, server))
+                .limit(Math.max(0, needed - ackReplicas.size()))
+                .forEach(ackReplicas::add);
+        if (ackReplicas.size() >= needed) {
+            return;
+        }
+        String shortage = ackReplicas.size() + " of the replicas can send semi-sync ACKs, but " + needed;
+        if (isOn) {
+            warnings.add(shortage + " are needed to stay protected after a failover; add a replica with --server");
+            return;
+        }
+        String advice = replicas.stream()
+                .filter(server ->
+                        !ackReplicas.contains(server) && !view.get(server).receiving())
+                .findFirst()
+                .map(server -> "first start or repair " + server)
+                .orElse("to accept data loss with asynchronous replication, add --max-data-loss 5s");
+        problems.add(shortage + " must: after one is promoted, its commits need ACKs from the others; " + advice);
+    }
+
+    /** The unmet requirements; one line each. */
+    public List<String> problems() {
+        return List.copyOf(problems);
+    }
+
+    /** What the operator should know, although the settings are accepted; one line each. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    /** The policy to commit. */
+    public FailoverPolicy policy() {
+        long timeout = cluster.policy().isLossless()
+                ? cluster.policy().semiSync().timeoutMillis()
+                : Math.max(source.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS);
+        return next.policy()
+                .withSemiSync(
+                        isAsynchronous()
+                                ? SemiSync.NONE
+                                : new SemiSync(
+                                        Stream.concat(Stream.of(master), ackReplicas.stream())
+                                                .toList(),
+                                        requiredAcks(),
+                                        timeout));
+    }
+
+    /** The settings that the reachable servers lack for the {@link #policy}: by server, as assignments that are separated by commas. */
+    public Map<HostPort, String> missingSettings() {
+        Map<HostPort, String> missing = new LinkedHashMap<>();
+        for (HostPort server : view.reachable()) {
+            List<String> settings = server.equals(master) ? missingOnMaster() : missingOnReplica(server);
+            if (!settings.isEmpty()) {
+                missing.put(server, String.join(", ", settings));
+            }
+        }
+        return missing;
+    }
+
+    private List<String> missingOnMaster() {
+        SemiSync semiSync = policy().semiSync();
+        return isAsynchronous()
+                        || (source.fencingAcks() > 0
+                                && source.failoverWarnings().isEmpty())
+                ? List.of()
+                : source.masterAssignments(semiSync.requiredAcks(), semiSync.timeoutMillis());
+    }
+
+    private List<String> missingOnReplica(HostPort server) {
+        ServerStatus status = status(server);
+        List<String> settings = new ArrayList<>();
+        if (status.sources().isEmpty()) {
+            return settings;
+        }
+        if (ackReplicas.contains(server) && !status.isAcknowledging()) {
+            settings.add(status.semiSyncVariable(false, "enabled") + " = 1");
+        }
+        settings.addAll(status.replicaAssignments(Operation.Acks.UNCHANGED, true));
+        if (status.needsTimeoutOptions()) {
+            settings.add(status.timeoutOptions());
+        }
+        if (!status.isReadOnlyForAll()) {
+            settings.add(status.readOnlyVariable() + " = 1");
+        }
+        return settings;
+    }
+
+    private int requiredAcks() {
+        return cluster.policy().isLossless() ? cluster.policy().semiSync().requiredAcks() : source.requiredAcks();
+    }
+
+    private boolean isAsynchronous() {
+        return next.policy().maxDataLossMillis() > 0;
+    }
+
+    private ServerStatus status(HostPort server) {
+        return view.get(server).server();
+    }
+}

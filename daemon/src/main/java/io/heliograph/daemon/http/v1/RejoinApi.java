@@ -1,0 +1,102 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rules.RejoinCheck;
+import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.http.server.ApiRequest;
+import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.ProblemKind;
+import io.heliograph.daemon.http.server.RouteAccess;
+import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** {@code POST /v1/clusters/{alias}/rejoin}: asks the leader to attach a server to the master, and waits for the result. */
+public record RejoinApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+    public void addTo(Router router) {
+        router.addSlow(
+                "POST",
+                "/v1/clusters/{alias}/rejoin",
+                RouteAccess.WRITE,
+                request -> CompletableFuture.completedFuture(rejoin(request)));
+    }
+
+    private ApiResponse rejoin(ApiRequest request) {
+        String alias = request.path("alias");
+        HostPort server =
+                Fields.address("server", Json.requiredText(Json.body(request.body(), List.of("server")), "server"));
+        node.catchUp();
+        ClustersApi.requireMonitored(node, alias, server);
+        RegisteredCluster cluster = node.cluster(alias);
+        HostPort master = cluster.master().address();
+        ClusterView view = read(cluster);
+        ObjectNode json = Json.object()
+                .put("alias", alias)
+                .put("server", server.toString())
+                .put("master", master.toString());
+        if (view.get(server).receiving() && master.equals(view.get(server).source())) {
+            return ApiResponse.ok(json.put("outcome", "unchanged"));
+        }
+        Optional<Blocker> blocker = RejoinCheck.blocker(cluster, view, server);
+        if (blocker.isPresent()) {
+            return ProblemKind.CONFLICT.response(
+                    blocker.get().text(), Json.object().set("blockers", ClusterJson.blockers(List.of(blocker.get()))));
+        }
+        WriteOutcome outcome = writes.commit(
+                request,
+                () -> service.append(
+                        new Command.Rejoin(alias, server, master),
+                        request.caller().nameInHistory()));
+        if (!(outcome instanceof WriteOutcome.Committed)) {
+            return writes.render(outcome);
+        }
+        long now = System.currentTimeMillis();
+        if (node.state().pausedUntil(cluster) > now || cluster.isInMaintenance(server, now)) {
+            return ApiResponse.ok(json.put("outcome", "pending"));
+        }
+        Polling.await(System.nanoTime() + TIMEOUT.toNanos(), 50, () -> !node.cluster(alias)
+                        .roles()
+                        .has(server, Flag.REJOIN))
+                .join();
+        return result(node.cluster(alias), server, json);
+    }
+
+    private ApiResponse result(RegisteredCluster cluster, HostPort server, ObjectNode json) {
+        ProbeResult probe = read(cluster).get(server);
+        if (probe.receiving() && probe.server().isReplicating()) {
+            return ApiResponse.ok(json.put("outcome", "rejoined"));
+        } else if (cluster.roles().has(server, Flag.REJOIN)) {
+            return ProblemKind.OUTCOME_UNKNOWN.response(
+                    "the leader is still trying to attach " + server + "; its log says why");
+        }
+        String cause = cluster.roles().has(server, Flag.ERRANT) ? "it has errant transactions" : probe.note();
+        return ProblemKind.CONFLICT.response(server + " does not replicate from "
+                + cluster.master().address() + (cause.isEmpty() ? "" : ": " + cause));
+    }
+
+    private ClusterView read(RegisteredCluster cluster) {
+        return topology.planner()
+                .read(cluster)
+                .orElseThrow(
+                        () -> HttpProblem.conflict(
+                                "rejoin supports only MySQL and MariaDB, and needs topology.mysql and topology.replication on every node"));
+    }
+}

@@ -1,0 +1,240 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Readiness;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Life after a failover, and what the leader leaves to the operator. */
+class RolesScenarioTest extends Scenario {
+
+    /** Ends with db2 as the master, and db1 dead. */
+    private void failOver(Setup setup) {
+        start(setup);
+        sim.operator.prefer(db2);
+        sim.run(1_000);
+        db1.powerOff();
+        expectMaster(db2);
+        sim.expect("the failover has ended", 5_000, () -> !sim.cluster().isReparenting());
+    }
+
+    /** Ends with db2 as the master, and db1 back with a transaction that no other server has. */
+    private void failOverAndDiverge(Setup setup) {
+        start(setup);
+        sim.operator.prefer(db2);
+        Runnable heal = isolateMasterWithApplication();
+        sim.expect("db2 is writable", 15_000, db2::isWritable);
+        heal.run();
+        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, Flag.ERRANT));
+    }
+
+    // ---- the old master
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ",true", MARIADB + ",false", MYSQL + ",true", MYSQL + ",false"})
+    void when_the_old_master_is_dead_or_has_diverged_then_the_next_failover_is_automatic_too(
+            String version, boolean isDead) {
+        Setup setup = Setup.semiSync(version, 3).timing(1_400, 0);
+        if (isDead) {
+            failOver(setup);
+        } else {
+            failOverAndDiverge(setup);
+        }
+        sim.expect("it is ready", 8_000, () -> sim.status().readiness() instanceof Readiness.Ready);
+
+        db2.kill();
+
+        expectMaster(last);
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @Test
+    void when_the_second_master_dies_in_the_cooldown_then_a_manual_failover_needs_no_force() {
+        failOver(Setup.semiSync(MYSQL, 3));
+        db2.kill();
+        sim.run(2_000);
+
+        heliograph("failover orders");
+
+        expectMaster(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "pause", "maintenance"})
+    void when_the_old_master_returns_after_the_failover_then_it_rejoins_unless_it_is_the_operators(String restriction) {
+        failOver(Setup.semiSync(MARIADB, 3));
+        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("unreachable, and repointed on return: db1:3306");
+        sim.log.elect(sim.nodes.get(1));
+        if (!restriction.equals("nothing")) {
+            sim.operator.pause(restriction.equals("pause") ? null : db1, 15_000);
+        }
+
+        db1.rebuildFrom(db2);
+
+        sim.expectAlways("db1 has no source", restriction.equals("nothing") ? 0 : 14_000, () -> db1.source() == null);
+        expectProtectionBy(db1);
+        sim.expect("nothing is pending", 5_000, () -> !sim.cluster().roles().hasPendingWork());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_operator_aborts_or_publishes_a_third_server_then_the_replaced_master_is_still_fenced(boolean aborts) {
+        start(Setup.asynchronous(MYSQL, 3));
+        sim.operator.prefer(db2);
+        db1.freeze();
+        expectPhase(Reparent.Phase.REPOINTING);
+        if (aborts) {
+            heliograph("abort orders");
+        } else {
+            db2.kill();
+            sim.operator.promoteByHand(last, false);
+            heliograph("publish orders db3:3306");
+        }
+        sim.operator.pause(null, HOUR);
+        sim.run(5_000);
+
+        db1.thaw();
+
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_an_asynchronous_master_is_replaced_just_after_its_restart_then_its_new_process_is_fenced() {
+        start(Setup.asynchronous(MYSQL, 3));
+        sim.operator.prefer(db2);
+        db1.restart(true);
+        sim.expect("db1 is writable again", 5_000, db1::isWritable);
+        sim.expect("the replicas are back", 1_000, () -> db2.replicatesFrom(db1) && last.replicatesFrom(db1));
+        db1.freeze();
+        heliograph("failover orders --force");
+        expectMaster(db2);
+        db2.kill();
+
+        db1.thaw();
+
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_a_diverged_master_starts_writable_then_it_is_fenced_again() {
+        failOverAndDiverge(Setup.semiSync(MYSQL, 3));
+
+        db1.restart(true);
+        db1.setWritable();
+
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_a_diverged_master_is_rebuilt_then_it_is_attached_only_by_the_command() {
+        failOverAndDiverge(Setup.semiSync(MYSQL, 3));
+        assertThat(sim.operator.run("heliograph rejoin orders db1:3306")).isFalse();
+        assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.ERRANT_TRANSACTIONS);
+        db1.rebuildFrom(db2);
+        sim.expectAlways("db1 has no source", 10_000, () -> db1.source() == null);
+
+        heliograph("rejoin orders db1:3306");
+
+        expectProtectionBy(db1);
+    }
+
+    // ---- the new master
+
+    @Test
+    void when_a_mariadb_master_truncates_transactions_in_the_cooldown_then_a_replica_takes_over_without_loss() {
+        Setup setup = Setup.semiSync(MARIADB, 3);
+        setup.truncatesOnRestart = true;
+        failOver(setup);
+        db1.restart(true);
+        expectProtectionBy(db1);
+        sim.run(4_000);
+        db2.write();
+        last.replicate();
+
+        db2.restart(true);
+
+        assertThat(last.missingOn(db2)).isNotEmpty();
+        expectMaster(last);
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    // ---- what is the operator's
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "pause", "maintenance"})
+    void when_the_operator_stops_replication_after_a_failover_then_it_stays_stopped(String restriction) {
+        failOver(Setup.semiSync(MYSQL, 4));
+        if (!restriction.equals("nothing")) {
+            sim.operator.pause(restriction.equals("pause") ? null : last, HOUR);
+            sim.run(3_000);
+        }
+
+        last.stopReplication();
+
+        sim.expectAlways("db4 is stopped", 10_000, () -> !last.isReceiverStarted() && !last.isApplying());
+        db1.rebuildFrom(db2);
+        sim.log.elect(sim.nodes.get(1));
+        sim.expectAlways("db4 is stopped", 10_000, () -> !last.isReceiverStarted() && !last.isApplying());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_operator_has_stopped_one_thread_then_a_switchover_starts_only_the_other_one(boolean isReceiver) {
+        start(Setup.asynchronous(MYSQL, 3));
+        if (isReceiver) {
+            last.stopReceiver();
+        } else {
+            last.stopApplier();
+        }
+
+        heliograph("switchover orders --candidate db2:3306");
+
+        expectCompletion();
+        assertThat(last.source()).isSameAs(db2);
+        assertThat(List.of(last.isReceiverStarted(), last.isApplying())).containsExactly(!isReceiver, isReceiver);
+    }
+
+    @Test
+    void when_the_operator_has_detached_a_replica_then_a_failover_does_not_attach_it() {
+        start(Setup.semiSync(MYSQL, 4));
+        sim.operator.prefer(db2);
+        last.changeSource(null);
+        sim.run(3_000);
+
+        db1.kill();
+
+        expectMaster(db2);
+        sim.expectAlways("db4 has no source", 15_000, () -> last.source() == null);
+    }
+
+    @Test
+    void when_a_replica_is_made_writable_then_it_is_read_only_again_after_its_maintenance() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.pause(last, 10_000);
+
+        last.setWritable();
+
+        sim.expectAlways("db3 is writable", 9_000, last::isWritable);
+        sim.expect("db3 is read-only", 3_000, () -> !last.isWritable());
+    }
+
+    @Test
+    void when_a_group_is_restored_then_the_leader_changes_no_server_until_the_operator_resumes() {
+        failOver(Setup.semiSync(MYSQL, 3));
+        sim.operator.restore(sim.log.backup());
+        last.restart(true);
+
+        sim.expectAlways("db3 sends no ACKs", 10_000, () -> !last.isAcknowledging());
+        assertThat(sim.cluster().roles().isProtected()).isFalse();
+        heliograph("resume");
+        expectProtectionBy(last);
+    }
+}

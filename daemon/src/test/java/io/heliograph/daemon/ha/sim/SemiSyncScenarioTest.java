@@ -1,0 +1,261 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.RoleState.Protection;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Readiness;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The semi-sync set, and what happens to commits while replicas come and go. */
+class SemiSyncScenarioTest extends Scenario {
+
+    private Protection protection() {
+        return sim.cluster().roles().protection();
+    }
+
+    private void expectWrites(long millis) {
+        long start = sim.now();
+        sim.expect("a write succeeds", millis, () -> sim.applications.lastAckTime() > start);
+    }
+
+    private void expectNoWrites(long millis) {
+        sim.run(100);
+        long lastWrite = sim.applications.lastAckTime();
+        sim.expectAlways("no write succeeds", millis, () -> sim.applications.lastAckTime() == lastWrite);
+    }
+
+    /** Leaves db2 as the only member. */
+    private void startWithOneReplica(Setup setup) {
+        start(setup);
+        last.kill();
+        sim.expect("db3 leaves the set", 5_000, () -> !has(last, Flag.MEMBER));
+    }
+
+    // ---- leaving
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_one_of_two_replicas_is_dead_then_the_other_one_is_promoted_and_commits_alone_at_once(String version) {
+        startWithOneReplica(Setup.semiSync(version, 3));
+        sim.run(1_500);
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("it would commit alone"));
+
+        db1.kill();
+
+        expectMaster(db2, 3_500);
+        assertThat(protection()).isEqualTo(Protection.COMMITTING_ALONE);
+        last.restart(true);
+        expectProtectionBy(last);
+    }
+
+    @Test
+    void when_the_dead_replica_had_the_only_copy_of_a_write_then_it_leaves_only_after_another_one_has_it() {
+        start(Setup.semiSync(MYSQL, 3).strict());
+        db2.setReceiveLag(HOUR);
+        sim.run(1_000);
+
+        last.kill();
+
+        sim.expectAlways("db3 is a member", 10_000, () -> has(last, Flag.MEMBER));
+        db2.setReceiveLag(0);
+        sim.expect("db3 leaves the set", 5_000, () -> !has(last, Flag.MEMBER));
+    }
+
+    @Test
+    void when_a_replica_is_silent_then_it_stays_a_member_until_the_shown_command_declares_it_stopped() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.powerOff();
+        sim.expectAlways("db3 is a member", 15_000, () -> has(last, Flag.MEMBER));
+        assertThat(blocker().command()).isEqualTo("heliograph acknowledge orders --stopped db3:3306");
+
+        sim.operator.run(blocker().command());
+
+        sim.expect("it is ready", 3_000, () -> sim.status().readiness() instanceof Readiness.Ready);
+        db1.kill();
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_a_replica_has_started_with_acks_on_then_its_refusing_port_proves_nothing() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.configureSemiSync(SimServers.DAY_MILLIS, true);
+        last.restart(true);
+        sim.expect("the log knows", 5_000, () -> has(last, Flag.STARTS_WITH_ACKS));
+
+        last.kill();
+
+        sim.expectAlways("db3 is a member", 10_000, () -> has(last, Flag.MEMBER));
+        assertThat(blocker().command()).endsWith("--stopped db3:3306");
+        last.configureSemiSync(SimServers.DAY_MILLIS, false);
+        last.restart(true);
+        sim.expect("the log knows", 5_000, () -> !has(last, Flag.STARTS_WITH_ACKS));
+    }
+
+    @Test
+    void when_a_server_that_no_node_reaches_sends_acks_from_outside_the_set_then_the_cluster_is_not_protected() {
+        startWithOneReplica(Setup.semiSync(MYSQL, 3));
+        Runnable heal = sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        last.configureSemiSync(SimServers.DAY_MILLIS, true);
+
+        last.restart(true);
+
+        sim.expect("the protection ends", 5_000, () -> !sim.cluster().roles().isProtected());
+        sim.expectAlways("it stays so", 10_000, () -> !sim.cluster().roles().isProtected());
+        heal.run();
+        expectProtectionBy(last);
+    }
+
+    @Test
+    void when_a_replica_could_not_be_repointed_then_it_is_a_member_again_once_its_source_is_promoted() {
+        start(Setup.semiSync(MYSQL, 5).requiredAcks(2).timing(1_400, 0));
+        sim.operator.prefer(db2);
+        sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        sim.run(3_000);
+        db1.kill();
+        expectMaster(db2);
+        assertThat(has(last, Flag.MEMBER)).isFalse();
+        db1.rebuildFrom(db2);
+        expectProtectionBy(db1);
+        sim.run(4_000);
+
+        heliograph("switchover orders --candidate db1:3306");
+
+        expectMaster(db1);
+        assertThat(has(last, Flag.MEMBER)).isTrue();
+    }
+
+    // ---- too few ACKs
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ",true", MARIADB + ",false", MYSQL + ",true", MYSQL + ",false"})
+    void when_the_last_replica_is_down_then_the_master_commits_alone_and_protection_returns_with_it(
+            String version, boolean isPaused) {
+        startWithOneReplica(Setup.semiSync(version, 3));
+        sim.operator.pause(null, isPaused ? HOUR : 0);
+
+        db2.kill();
+
+        expectNoWrites(4_800);
+        expectWrites(2_500);
+        assertThat(protection()).isEqualTo(Protection.COMMITTING_ALONE);
+        sim.run(1_000);
+        assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
+                .extracting(Blocker::kind)
+                .contains(Blocker.Kind.UNPROTECTED);
+        db2.restart(false);
+        expectProtectionBy(db2);
+        assertThat(db1.waitsForAcks()).isTrue();
+    }
+
+    static Stream<Arguments> restarts() {
+        return Stream.of(MARIADB, MYSQL)
+                .flatMap(version -> Stream.of(true, false).flatMap(isStrict -> Stream.of(300, 3_000, 20_000)
+                        .map(downMillis -> Arguments.of(version, isStrict, downMillis))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("restarts")
+    void when_the_last_replica_restarts_then_writes_resume_within_five_seconds_of_its_return(
+            String version, boolean isStrict, int downMillis) {
+        startWithOneReplica(isStrict ? Setup.semiSync(version, 3).strict() : Setup.semiSync(version, 3));
+        db2.kill();
+        if (isStrict) {
+            expectNoWrites(downMillis);
+        } else {
+            sim.run(downMillis);
+        }
+
+        db2.restart(false);
+
+        expectWrites(5_000);
+        expectProtectionBy(db2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"kill clients", "enable semi-sync", "set writable"})
+    void when_the_leader_dies_while_it_releases_the_commits_of_a_strict_master_then_the_next_one_finishes(
+            String statement) {
+        startWithOneReplica(Setup.semiSync(MARIADB, 3).strict());
+        BooleanSupplier isReached = interfereOnce(db1, statement, Simulation.Interference.late(HOUR));
+        db2.kill();
+        sim.run(1_000);
+        db2.restart(false);
+        sim.expect("the release has begun", 6_000, isReached);
+
+        sim.leader().kill();
+
+        expectWrites(8_000);
+        expectProtectionBy(db2);
+    }
+
+    @Test
+    void when_a_strict_master_has_no_replica_then_the_shown_command_lets_it_commit() {
+        startWithOneReplica(Setup.semiSync(MYSQL, 3).strict());
+        db2.kill();
+        expectNoWrites(15_000);
+
+        runShownCommand();
+
+        expectWrites(2_000);
+    }
+
+    @Test
+    void when_a_master_that_commits_alone_dies_then_no_replica_is_promoted_automatically() {
+        start(Setup.semiSync(MYSQL, 3));
+        List.of(db2, last).forEach(this::cutFromMaster);
+        sim.expect("db1 commits alone", 8_000, () -> !db1.waitsForAcks());
+        sim.run(1_000);
+
+        db1.kill();
+
+        expectNoPromotion(20_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNPROTECTED);
+        runShownCommand();
+        expectFailover();
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("lacks at least");
+    }
+
+    @Test
+    void when_the_operator_fences_the_master_by_detaching_its_replicas_then_it_does_not_commit_alone() {
+        start(Setup.semiSync(MYSQL, 3));
+
+        db2.changeSource(null);
+        last.stopReceiver();
+
+        expectNoWrites(20_000);
+    }
+
+    @Test
+    void when_the_leader_cannot_reach_a_master_without_acks_then_its_commits_stay_blocked() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(null, HOUR);
+
+        isolateMasterWithApplication();
+
+        expectNoWrites(30_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_network_fails_for_ten_seconds_within_the_failover_delay_then_writes_resume_with_it(String version) {
+        start(Setup.semiSync(version, 3).defaults().strict().timing(30_000, HOUR));
+        Runnable heal = sim.network.isolate(List.of(Network.host(db1)));
+        sim.run(10_000);
+
+        heal.run();
+
+        expectWrites(2_000);
+    }
+}

@@ -1,0 +1,255 @@
+package io.heliograph.command;
+
+import io.heliograph.net.HostPort;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * What the leader's reconciler keeps in the Raft log about a monitored cluster, so that any later leader can continue: the semi-sync set,
+ * whether it protects the cluster, and the work that is pending on each server. Immutable.
+ *
+ * <p>The invariant: <b>while the cluster is {@link Protection#PROTECTED}, the {@link Flag#MEMBER}s include every replica that can hold the
+ * only copy of an acknowledged write.</b>
+ *
+ * @param version counts the changes, and the reparents that have begun. A command that is based on another version changes nothing
+ * @param servers has no entry for a server about which there is nothing to record
+ */
+public record RoleState(long version, Protection protection, Map<HostPort, Server> servers) {
+
+    public static final RoleState NONE = new RoleState(0, Protection.UNPROTECTED, Map.of());
+
+    /** Whether an automatic failover may rely on semi-sync ACKs, with its number in the log. */
+    public enum Protection {
+        /** It may not. The leader works towards {@link #PROTECTED}. Also the value for a cluster without lossless automatic failover. */
+        UNPROTECTED(1),
+        /** The master's commits wait for ACKs, and enough members have every earlier commit. */
+        PROTECTED(2),
+        /** Too few replicas send ACKs. Only in this state may the leader turn semi-sync off on the master. */
+        COMMITTING_ALONE(3),
+        /** The leader makes the master read-only, disconnects the clients whose commits hang, and makes it writable again. */
+        RELEASING_COMMITS(4);
+
+        private final int wireId;
+
+        Protection(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+    }
+
+    /** A fact about one server, with its number in the log. */
+    public enum Flag {
+        /** It is in the semi-sync set: it may send ACKs to the master. Never set for the master. */
+        MEMBER(1),
+        /** This member may have lost writes that it had acknowledged, because a restart can discard the relay log. */
+        UNVERIFIED(2),
+        /** Its last process started with ACKs on, so that the end of that process does not prove that it will send none. */
+        STARTS_WITH_ACKS(3),
+        /** The operator has declared it stopped, and the leader has not reached it since. */
+        DECLARED_STOPPED(4),
+        /** It was the master, has been replaced, and has not rejoined. */
+        REPLACED(5),
+        /** No leader has seen this replaced master read-only. */
+        UNFENCED(6),
+        /** It is to be repointed to the master. */
+        REJOIN(7),
+        /** It could not rejoin, because it has transactions that the master lacks. */
+        ERRANT(8),
+        /** The leader stops its receiver, or has stopped it, and any leader starts it again. Other stopped receivers are the operator's. */
+        START_RECEIVER(9),
+        /** As {@link #START_RECEIVER}, for the applier. */
+        START_APPLIER(10),
+        /** The scheduled events of this new master have yet to be enabled. */
+        ENABLE_EVENTS(11),
+        /** This new master inherits semi-sync without lossless automatic failover, and has not had enough ACKs yet. */
+        ENABLE_SEMI_SYNC(12);
+
+        private final int wireId;
+
+        Flag(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+    }
+
+    /**
+     * @param run the {@link KnownServer#run} of the process that the flags are about; empty if unknown
+     * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
+     *     if one of them is promoted
+     */
+    public record Server(String run, Set<Flag> flags, List<HostPort> formerSources) {
+
+        static final Server NONE = new Server("", Set.of(), List.of());
+
+        public Server {
+            flags = Collections.unmodifiableSet(copy(flags));
+            formerSources = Monitoring.sorted(formerSources);
+        }
+
+        private static Set<Flag> copy(Set<Flag> flags) {
+            return flags.isEmpty() ? EnumSet.noneOf(Flag.class) : EnumSet.copyOf(flags);
+        }
+    }
+
+    /** The flags that leave the leader something to do, even without automatic failover. */
+    private static final Set<Flag> PENDING = EnumSet.range(Flag.REPLACED, Flag.ENABLE_SEMI_SYNC);
+
+    public RoleState {
+        Map<HostPort, Server> kept = new HashMap<>(servers);
+        kept.values().removeIf(Server.NONE::equals);
+        servers = Map.copyOf(kept);
+    }
+
+    // ---- queries
+
+    public boolean isProtected() {
+        return protection == Protection.PROTECTED;
+    }
+
+    /** Never null. */
+    public Server of(HostPort server) {
+        return servers.getOrDefault(server, Server.NONE);
+    }
+
+    public boolean has(HostPort server, Flag flag) {
+        return of(server).flags().contains(flag);
+    }
+
+    /** The servers that have this flag; sorted. */
+    public List<HostPort> all(Flag flag) {
+        return Monitoring.sorted(
+                servers.keySet().stream().filter(server -> has(server, flag)).toList());
+    }
+
+    /** The semi-sync set; sorted. */
+    public List<HostPort> members() {
+        return all(Flag.MEMBER);
+    }
+
+    /** Whether a switchover, a failover or a command has left work for the leader. */
+    public boolean hasPendingWork() {
+        return protection == Protection.RELEASING_COMMITS
+                || servers.values().stream().anyMatch(each -> !Collections.disjoint(each.flags(), PENDING));
+    }
+
+    // ---- copies with the same version
+
+    public RoleState with(Protection next) {
+        return new RoleState(version, next, servers);
+    }
+
+    /** Ends {@link Protection#PROTECTED}; any other value stays. */
+    public RoleState unprotected() {
+        return isProtected() ? with(Protection.UNPROTECTED) : this;
+    }
+
+    public RoleState with(HostPort server, Flag... flags) {
+        return set(server, true, flags);
+    }
+
+    public RoleState without(HostPort server, Flag... flags) {
+        return set(server, false, flags);
+    }
+
+    /** Sets or clears flags of a server. */
+    public RoleState set(HostPort server, boolean isSet, Flag... flags) {
+        Server before = of(server);
+        Set<Flag> next = Server.copy(before.flags());
+        boolean isChanged = isSet ? next.addAll(List.of(flags)) : next.removeAll(List.of(flags));
+        return isChanged ? with(server, new Server(before.run(), next, before.formerSources())) : this;
+    }
+
+    public RoleState withRun(HostPort server, String run) {
+        return with(server, new Server(run, of(server).flags(), of(server).formerSources()));
+    }
+
+    public RoleState withFormerSources(HostPort server, List<HostPort> sources) {
+        return with(server, new Server(of(server).run(), of(server).flags(), sources));
+    }
+
+    private RoleState with(HostPort server, Server entry) {
+        if (entry.equals(of(server))) {
+            return this;
+        }
+        Map<HostPort, Server> next = new HashMap<>(servers);
+        next.put(server, entry);
+        return new RoleState(version, protection, next);
+    }
+
+    /** Forgets every other server. The cluster is no longer protected if one of those was a member. */
+    public RoleState retaining(Collection<HostPort> monitored) {
+        Map<HostPort, Server> next = new HashMap<>(servers);
+        next.keySet().retainAll(monitored);
+        RoleState kept = new RoleState(version, protection, next);
+        return monitored.containsAll(members()) ? kept : kept.unprotected();
+    }
+
+    /**
+     * Replaces the semi-sync set by servers about whose ACKs nothing is known.
+     *
+     * @param replicas empty if automatic failover no longer relies on semi-sync
+     */
+    public RoleState withUnverifiedMembers(Collection<HostPort> replicas) {
+        RoleState next = forEach((state, server) -> state.without(
+                        server, Flag.MEMBER, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED)
+                .withFormerSources(server, List.of())
+                .withRun(server, has(server, Flag.REPLACED) ? of(server).run() : ""));
+        for (HostPort server : replicas) {
+            next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED);
+        }
+        return protection == Protection.RELEASING_COMMITS ? next : next.with(Protection.UNPROTECTED);
+    }
+
+    /** Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced. */
+    public RoleState withoutRepointing() {
+        return forEach((state, server) -> state.without(
+                server,
+                Flag.REJOIN,
+                Flag.START_RECEIVER,
+                Flag.START_APPLIER,
+                Flag.ENABLE_EVENTS,
+                Flag.ENABLE_SEMI_SYNC));
+    }
+
+    /**
+     * The state for another master. The members stay, and remember the old master as a source; servers that remember the new master are
+     * members again. The cluster is not protected.
+     */
+    public RoleState withMaster(HostPort old, HostPort master) {
+        RoleState next = forEach((state, server) -> {
+            List<HostPort> sources = of(server).formerSources();
+            return state.without(server, Flag.ENABLE_EVENTS, Flag.ENABLE_SEMI_SYNC)
+                    .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)
+                    .withFormerSources(
+                            server,
+                            Stream.concat(sources.stream(), Stream.of(old).filter(each -> has(server, Flag.MEMBER)))
+                                    .distinct()
+                                    .limit(Monitoring.MAX_SERVERS)
+                                    .toList());
+        });
+        return next.with(master, Server.NONE)
+                .set(master, has(master, Flag.STARTS_WITH_ACKS), Flag.STARTS_WITH_ACKS)
+                .with(Protection.UNPROTECTED);
+    }
+
+    private RoleState forEach(BiFunction<RoleState, HostPort, RoleState> change) {
+        RoleState next = this;
+        for (HostPort server : servers.keySet()) {
+            next = change.apply(next, server);
+        }
+        return next;
+    }
+}

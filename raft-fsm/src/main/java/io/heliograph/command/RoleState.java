@@ -25,7 +25,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
 
     public static final RoleState NONE = new RoleState(0, Protection.UNPROTECTED, Map.of());
 
-    /** Whether an automatic failover may rely on semi-sync ACKs, with its number in the log. */
+    /** Whether an automatic failover may rely on semi-sync ACKs. Each value has a fixed number in the log. */
     public enum Protection {
         /** It may not. The leader works towards {@link #PROTECTED}. Also the value for a cluster without lossless automatic failover. */
         UNPROTECTED(1),
@@ -47,7 +47,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         }
     }
 
-    /** A fact about one server, with its number in the log. */
+    /** A fact about one server. Each value has a fixed number in the log. */
     public enum Flag {
         /** It is in the semi-sync set: it may send ACKs to the master. Never set for the master. */
         MEMBER(1),
@@ -61,7 +61,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         REPLACED(5),
         /** No leader has seen this replaced master read-only. */
         UNFENCED(6),
-        /** It is to be repointed to the master. */
+        /** It is to be repointed to the master: an old master, one of its replicas, an orphan, or the server of {@code heliograph rejoin}. */
         REJOIN(7),
         /** It could not rejoin, because it has transactions that the master lacks. */
         ERRANT(8),
@@ -104,7 +104,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         }
     }
 
-    /** The flags that leave the leader something to do, even without automatic failover. */
+    /** The flags for which the leader reconciles a cluster even without automatic failover; a range in the order of declaration. */
     private static final Set<Flag> PENDING = EnumSet.range(Flag.REPLACED, Flag.ENABLE_SEMI_SYNC);
 
     public RoleState {

@@ -30,7 +30,7 @@ final class Reconciler {
     /** After an operation that did not help. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** What the leader's memory of its own operations belongs to. */
+    /** When any of these changes, the leader forgets the results of its own operations. */
     private record Epoch(long term, HostPort master, long reparentId, boolean isDemoting) {}
 
     private final String alias;
@@ -108,7 +108,7 @@ final class Reconciler {
                 () -> pause);
     }
 
-    /** Starts the calls that are no operations. Returns true if that has ended the round. */
+    /** Commits a new {@link RoleState}, or starts to read the disabled events. Returns true for a commit, which ends the round. */
     boolean perform(RegisteredCluster cluster, List<Action> actions) {
         for (Action action : actions) {
             if (action instanceof Action.Record record) {

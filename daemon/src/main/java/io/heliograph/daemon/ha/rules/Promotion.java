@@ -35,7 +35,7 @@ final class Promotion {
         this.master = cluster.master().address();
     }
 
-    /** @param reconciling what {@link Roles} does in this round */
+    /** @param reconciling what {@link Roles} does or waits for in this round, including the protection; empty once it has finished */
     List<Action> next(List<Action> reconciling) {
         return reparent.phase() == Reparent.Phase.PROMOTING
                 ? Round.firstOf(
@@ -72,7 +72,7 @@ final class Promotion {
             return Round.await(attempt.beingFenced, "is being fenced", "");
         }
         return round.hasTakenLongerThan(Attempt.TIMEOUT) && reparent.semiSync().requiredAcks() > 0
-                ? List.of() // its commits get no ACK
+                ? List.of() // stop trying: without replicas, the old master's commits get no ACK
                 : round.servers().stream()
                         .filter(server -> !server.equals(master) && Replicas.isPromoted(round.at(server)))
                         .flatMap(server -> Round.run(server, new Operation.Fence()).stream())

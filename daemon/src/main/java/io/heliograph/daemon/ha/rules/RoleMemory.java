@@ -50,6 +50,7 @@ public final class RoleMemory {
     /** After a marker has got no ACK, the master keeps committing alone for this long: each attempt blocks writes again. */
     private static final Duration MARKER_BACKOFF = Duration.ofSeconds(20);
 
+    /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
     private record Restart(Operation<?> operation, String run, Moment at) {}
 
     /** What the leader has done in one term, since one reparent. */
@@ -71,7 +72,9 @@ public final class RoleMemory {
 
     private Work work = new Work();
 
+    /** The master has too few semi-sync replicas, or commits wait while its {@link #position} stands still. */
     private Streak lacksAcks = new Streak();
+
     private GtidSet position = GtidSet.NONE;
     private final Streak unknownClients = new Streak();
 
@@ -217,6 +220,7 @@ public final class RoleMemory {
         return work.receivedCommitsHang.heldFor(ACK_LATENCY);
     }
 
+    /** Whether {@link SemiSyncSet#hasUnknownClients} has held for {@link #UNKNOWN_CLIENT_GRACE}. */
     boolean hasHadUnknownClients() {
         return unknownClients.heldFor(UNKNOWN_CLIENT_GRACE);
     }
@@ -228,7 +232,7 @@ public final class RoleMemory {
                 : work.positions.getFirst().value();
     }
 
-    /** The master's GTID set after a marker, if every round since before that marker has found this claim true. */
+    /** The master's GTID set after a marker, if every round that has read the master since before that marker found this claim true. */
     Optional<GtidSet> marker(SemiSyncSet.Claim claim) {
         return Optional.ofNullable(work.marker).filter(unused -> claim.equals(work.claim));
     }

@@ -30,7 +30,8 @@ import java.util.Set;
  *
  * <h2>A replica that has restarted</h2>
  *
- * It starts read-only and replicating, but with semi-sync ACKs off, and it may have lost its relay log.
+ * It starts with semi-sync ACKs off, and may have lost its relay log. If it starts with its threads stopped, they stay stopped; if it starts
+ * writable, {@link #makeReadOnly} corrects that. Every step needs a writable master.
  *
  * <ol>
  *   <li>{@link #noteProcess} records its new process. If it is still in the semi-sync set, it is now {@link Flag#UNVERIFIED}, which blocks
@@ -152,7 +153,10 @@ public final class Roles {
         return semiSync.withProtection(next);
     }
 
-    /** Records that a reachable replica has restarted, and that a replaced master is read-only. */
+    /**
+     * Records the process of a reachable replica. A new one makes a member {@link Flag#UNVERIFIED}. A replaced master is recorded only while it
+     * is read-only, so that {@link #fenceReplacedMasters} can tell one that has started writable.
+     */
     static RoleState noteProcess(RegisteredCluster cluster, RoleState state, HostPort server, ProbeResult replica) {
         boolean isReplaced = state.has(server, Flag.REPLACED);
         if (isReplaced ? replica.writable() : !cluster.policy().isLossless()) {
@@ -168,6 +172,7 @@ public final class Roles {
                 .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
     }
 
+    /** Clears the flags of a new master whose semi-sync or scheduled events have been enabled. */
     private RoleState withFinishedPromotion(RoleState next) {
         boolean hasSemiSync =
                 !inheritsSemiSync() || (at(master).server().isSemiSyncMaster() && semiSync.hasEnoughAcks());
@@ -175,7 +180,7 @@ public final class Roles {
         return memory.hasEnabledEvents() ? rest.without(master, Flag.ENABLE_EVENTS) : rest;
     }
 
-    /** Begins or ends the rejoin of a server. */
+    /** Sets or clears {@link Flag#REJOIN}, which stands for any pending repointing: of an old master, a replica or an orphan. */
     private RoleState withRejoin(RoleState next, HostPort server) {
         if (!next.has(server, Flag.REJOIN)) {
             if (at(server).isConnected() && master.equals(Replicas.topOf(server, view)) && !hasDiverged(server)) {
@@ -212,7 +217,7 @@ public final class Roles {
         return isApplying ? next.with(server, Flag.START_APPLIER) : next;
     }
 
-    /** Records the threads that a {@link #reconfiguration} stops, and forgets those that run again. */
+    /** Records the replication threads that a {@link #reconfiguration} is about to restart, and forgets those that run again. */
     private RoleState withRestart(RoleState next, HostPort server) {
         ProbeResult replica = at(server);
         if (next.has(server, Flag.REJOIN) && !isAttached(server)) {
@@ -318,6 +323,7 @@ public final class Roles {
         if (isAttached(server)) {
             return Round.firstOf(() -> configure(server), () -> startThreads(server), () -> awaitRejoin(server));
         }
+        // repointing stops both threads, so the log must already list those to start again
         return mayRejoin(server) && withThreadsToStart(state, server, replica).equals(state)
                 ? Round.run(
                         server,
@@ -391,7 +397,7 @@ public final class Roles {
                 : Acks.UNCHANGED;
     }
 
-    /** Finishes a restart, also during a pause or maintenance. */
+    /** Starts the threads that a leader has stopped, also during a pause or maintenance. */
     private List<Action> startThreads(HostPort server) {
         if (state.has(server, Flag.START_APPLIER) && !Replicas.isApplierRunning(at(server))) {
             return Round.run(server, new Operation.StartApplier());
@@ -422,22 +428,24 @@ public final class Roles {
 
     // ---- facts
 
-    /** Whether the leader maintains the settings of this replica now. */
+    /** Whether the leader maintains the settings of this replica now. It does not if the replica has no monitored source. */
     private boolean ownsSettings(HostPort server) {
         return cluster.policy().isAutomatic()
                 && !isOperators(server)
                 && view.get(at(server).source()).state() != ProbeResult.State.NOT_PROBED;
     }
 
-    /** A reparent that has begun completes, despite a pause or maintenance. */
+    /** Whether pending work on this server may run now. A reparent that has begun completes, despite a pause or maintenance. */
     private boolean mayRejoin(HostPort server) {
         return cluster.isReparenting() || !isOperators(server);
     }
 
+    /** Whether a pause or maintenance leaves this server to the operator. */
     private boolean isOperators(HostPort server) {
         return pausedUntil > now.millis() || cluster.isInMaintenance(server, now.millis());
     }
 
+    /** Whether a replica keeps trying to connect to a source that has been down for {@link #ORPHAN_DELAY}. */
     private boolean isOrphan(HostPort server) {
         ProbeResult replica = at(server);
         ProbeResult source = probes.get(replica.source());
@@ -450,6 +458,7 @@ public final class Roles {
                 && source.sinceMillis() > ORPHAN_DELAY.toMillis();
     }
 
+    /** Whether a server is writable, and has another source than the master, or none. */
     private boolean isWritableElsewhere(HostPort server) {
         return at(server).writable() && !master.equals(at(server).source());
     }

@@ -53,6 +53,7 @@ final class SemiSyncSet {
     private final RoleMemory memory;
     private final Now now;
     private final HostPort master;
+    /** The master's status. */
     private final ServerStatus source;
 
     SemiSyncSet(RegisteredCluster cluster, ClusterView view, ClusterView probes, RoleMemory memory, Now now) {
@@ -203,6 +204,7 @@ final class SemiSyncSet {
         return next.equals(state) ? withMarker() : next;
     }
 
+    /** Applies the {@link Claim} once enough of the members that stay have received its marker. */
     private RoleState withMarker() {
         Claim claim = claim();
         GtidSet marker = memory.marker(claim).orElse(null);
@@ -322,7 +324,7 @@ final class SemiSyncSet {
         return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
     }
 
-    /** An operator, or another tool, fences a master in the same way: by taking its replicas away. */
+    /** False if the missing ACKs may be a fence: an operator or another tool has made a server writable, or has detached a member. */
     private boolean mayReleaseCommits() {
         return Replicas.rival(cluster, view, server -> state.has(server, Flag.REPLACED))
                         .isEmpty()
@@ -334,16 +336,19 @@ final class SemiSyncSet {
                                         || state.has(server, Flag.ERRANT)));
     }
 
+    /** Whether commits wait for an ACK, and the master's position stands still. */
     private boolean hasHungCommits() {
         return source.isSemiSyncMaster()
                 && source.waitingCommits() > 0
                 && memory.hasLackedAcksFor(RoleMemory.HUNG_AFTER);
     }
 
+    /** Whether {@link #hasReceivedHungCommits} has held for so long that no ACK can still be on its way. */
     private boolean areReceivedCommitsStuck() {
         return hasReceivedHungCommits() && memory.haveReceivedCommitsHung();
     }
 
+    /** Whether enough replicas that send ACKs have received the commits that hang. */
     boolean hasReceivedHungCommits() {
         return hasHungCommits()
                 && isEnough(acknowledging()
@@ -370,7 +375,10 @@ final class SemiSyncSet {
                         && view.get(server).server().isAcknowledging());
     }
 
-    /** A replica with a full disk is connected, too. Periodic probes differ too much in age to tell. */
+    /**
+     * Whether a replica has received the master's recent transactions; one with a full disk is connected, but has not. Always true for
+     * periodic probes, which differ too much in age to tell.
+     */
     private boolean keepsUp(HostPort server) {
         return view.basis() != ClusterView.Basis.LOCKED_READS
                 || view.get(server).server().retrieved().contains(memory.recentPosition());

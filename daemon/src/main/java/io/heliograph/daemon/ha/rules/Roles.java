@@ -268,7 +268,7 @@ public final class Roles {
         return state.has(master, Flag.ENABLE_SEMI_SYNC) && !cluster.policy().isLossless();
     }
 
-    /** Without lossless automatic failover, semi-sync is the operator's. But a promotion must not leave commits waiting for nobody. */
+    /** Without lossless automatic failover, semi-sync is the operator's. But a promotion must not leave commits waiting without a replica. */
     private List<Action> inheritSemiSync() {
         boolean isOn = at(master).server().isSemiSyncMaster();
         return inheritsSemiSync() && (isOn ? semiSync.mustCommitAlone() : semiSync.hasEnoughAcks())

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  *       written after that proof; the log last. So no server leaves while the master is unreachable.
  *   <li><b>Commit alone:</b> the log first, then semi-sync goes off. The master's own timeout stays a day, so that a master which the leader
  *       cannot reach always blocks.
- *   <li><b>Protect:</b> semi-sync goes on, enough members receive a marker, and with it every earlier commit; the log last.
+ *   <li><b>Protect:</b> semi-sync is enabled, enough members receive a marker, and with it every earlier commit; the log last.
  * </ul>
  */
 final class SemiSyncSet {

@@ -592,7 +592,7 @@ public final class SimServer {
         sendsAcksAtStart = isReplicaSideOn;
     }
 
-    /** Gives it the timeouts of a server that nobody has prepared, now and after each restart. */
+    /** Gives it the timeouts of an unprepared server, now and after each restart. */
     void useDefaults() {
         hasDefaultsAtStart = true;
         setNetTimeout(60);

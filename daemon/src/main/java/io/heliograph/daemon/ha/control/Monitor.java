@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.rules.SelfFence;
@@ -364,8 +365,7 @@ final class Monitor {
         boolean isMasterDead = false;
         if (cluster.isDemoting()) {
             isMasterDead = view != null
-                    && PromotionDetector.isDead(
-                            cluster.master().address(), PromotionDetector.knownFromLog(cluster), view);
+                    && Membership.isMasterDead(cluster.master().address(), Membership.knownFromLog(cluster), view);
         } else if (view == null) {
             progress.masterDead.observe(round, false);
             // the report of a busy node can be late once
@@ -398,9 +398,9 @@ final class Monitor {
     private Verdict decide(Progress progress, Sample<ClusterView> round) {
         RegisteredCluster cluster = progress.cluster;
         ClusterView view = round.value();
-        Map<HostPort, ServerStatus> before = PromotionDetector.knownFromLog(cluster);
+        Map<HostPort, ServerStatus> before = Membership.knownFromLog(cluster);
         Map<HostPort, ServerStatus> known =
-                PromotionDetector.nextKnown(cluster.master().address(), before, view);
+                Membership.nextKnown(cluster.master().address(), before, view);
         // until an old master rejoins, another server may get its address
         cluster.roles().all(RoleState.Flag.REPLACED).stream()
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
@@ -537,7 +537,7 @@ final class Monitor {
         ClusterView view = round.value();
         HostPort master = progress.cluster.master().address();
         boolean isBlank = context.state().isBlank(progress.cluster);
-        boolean isDead = PromotionDetector.isDead(master, known, view);
+        boolean isDead = Membership.isMasterDead(master, known, view);
         progress.isRemembered &= isDead;
         HostPort proposal = progress.diagnosis.verdict().masterOrNull();
         if (proposal != null) {
@@ -553,15 +553,15 @@ final class Monitor {
             // if no server responds, the network of the nodes may have failed
             progress.masterDead.observe(
                     round,
-                    PromotionDetector.isDead(master, before, view)
+                    Membership.isMasterDead(master, before, view)
                             && view.servers().values().stream().anyMatch(ProbeResult::isReachable));
             progress.lostAt = !wasDead && progress.masterDead.holds() ? round.received() : progress.lostAt;
         }
         if (!isBlank && progress.masterDead.heldFor(blankAfter)) {
             blank(progress);
         } else if (isDead && !progress.isRemembered) {
-            remember(progress, PromotionDetector.remembered(known, view), true);
-        } else if (!(isBlank && view.get(master).writable()) && PromotionDetector.mustRemember(known, before)) {
+            remember(progress, Membership.remembered(known, view), true);
+        } else if (!(isBlank && view.get(master).writable()) && Membership.mustRemember(known, before)) {
             remember(progress, known, false);
         }
     }

@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.rules.ServerNames;
@@ -220,7 +221,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         cluster.difference = null;
         cluster.histories.retain(monitoring.servers());
         setServers(cluster, monitoring.servers());
-        cluster.known = PromotionDetector.knownFromLog(next);
+        cluster.known = Membership.knownFromLog(next);
     }
 
     void remove(String alias) {
@@ -616,8 +617,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 || Candidates.forSwitchover(cluster, view, context.now().millis())
                         .faulty()
                         .isPresent()
-                || PromotionDetector.mustRemember(
-                        PromotionDetector.nextKnown(master, tracked.known, view), tracked.known);
+                || Membership.mustRemember(Membership.nextKnown(master, tracked.known, view), tracked.known);
         return new Difference(isDifferent, isUrgent, context.moment());
     }
 }

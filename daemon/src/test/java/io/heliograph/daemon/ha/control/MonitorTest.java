@@ -20,7 +20,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.TestServers;
-import io.heliograph.daemon.ha.rules.PromotionDetector;
+import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -80,7 +80,7 @@ class MonitorTest {
             observed.forEach((server, each) -> memory.add(
                     server,
                     each,
-                    PromotionDetector.knownFromLog(cluster()),
+                    Membership.knownFromLog(cluster()),
                     new Moment(nanos - Duration.ofMillis(each.ageMillis()).toNanos())));
             roundAfter(500);
         }

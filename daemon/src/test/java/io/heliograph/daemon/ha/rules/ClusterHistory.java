@@ -881,16 +881,16 @@ final class ClusterHistory {
                 .map(server -> view.aliases().getOrDefault(server, server))
                 .filter(server -> !server.equals(before))
                 .collect(Collectors.toSet());
-        Map<HostPort, ServerStatus> now = PromotionDetector.nextKnown(before, known, view);
+        Map<HostPort, ServerStatus> now = Membership.nextKnown(before, known, view);
         HostPort proposed = verdict.masterOrNull();
         boolean wasDead = isDead;
-        isDead = PromotionDetector.isDead(before, now, view);
+        isDead = Membership.isMasterDead(before, now, view);
         verdict = PromotionDetector.returned(replaced, before, view)
                 .map(back -> new Verdict(back, Condition.NONE))
                 .orElseGet(() -> rules.decide(before, now, called, view));
         if (verdict.masterOrNull() == null && isDead && !wasDead) {
-            log(PromotionDetector.remembered(now, view));
-        } else if (verdict.masterOrNull() == null && PromotionDetector.mustRemember(now, known)) {
+            log(Membership.remembered(now, view));
+        } else if (verdict.masterOrNull() == null && Membership.mustRemember(now, known)) {
             log(now);
         }
         boolean isAccepted = verdict.masterOrNull() == null

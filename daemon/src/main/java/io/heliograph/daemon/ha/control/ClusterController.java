@@ -49,6 +49,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -180,8 +181,11 @@ final class ClusterController {
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
-                    rememberExcluded(cluster);
                 }
+                result.value()
+                        .result()
+                        .filter(status -> server.equals(cluster.master().address()) || !status.isReplicating())
+                        .ifPresent(status -> rememberExcluded(cluster, server));
                 advance();
             }
         });
@@ -620,14 +624,27 @@ final class ClusterController {
         return new Candidates.Observations(missingPrivileges, tenure(cluster).excluded);
     }
 
-    /** Call when the master has just responded: only then is a replica's fault not a consequence of the master's death. */
-    private void rememberExcluded(RegisteredCluster cluster) {
+    /**
+     * Call when the master, or a replica with a stopped thread, has just responded. Any other fault of a replica can be a consequence of the
+     * master's death, until the master responds again.
+     */
+    private void rememberExcluded(RegisteredCluster cluster, HostPort server) {
         ClusterView view = ownView(cluster);
-        if (view.get(cluster.master().address()).writable() && !cluster.isDemoting()) {
-            tenure(cluster).excluded = Candidates.forReadiness(
-                            cluster, view, observations(cluster), context.now().millis())
-                    .excluded();
+        HostPort master = cluster.master().address();
+        if (!view.get(master).writable() || cluster.isDemoting()) {
+            return;
         }
+        Set<HostPort> before = tenure(cluster).excluded;
+        tenure(cluster).excluded =
+                Candidates.forReadiness(
+                                cluster,
+                                view,
+                                observations(cluster),
+                                context.now().millis())
+                        .excluded()
+                        .stream()
+                        .filter(each -> server.equals(master) || each.equals(server) || before.contains(each))
+                        .collect(Collectors.toSet());
     }
 
     /** The evidence of all nodes about a dead master; otherwise this node's. */

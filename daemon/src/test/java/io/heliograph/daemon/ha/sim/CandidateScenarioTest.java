@@ -84,6 +84,21 @@ class CandidateScenarioTest extends Scenario {
         sim.expect("the intermediate master follows", 5_000, () -> db2.replicatesFrom(last));
     }
 
+    /** The delays vary which of the two servers is probed first. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 200, 400, 600, 800})
+    void when_the_master_dies_just_after_readiness_has_excluded_a_replica_then_that_one_is_not_promoted(int delay) {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.operator.prefer(last);
+        sim.run(1_000 + delay);
+        last.stopApplier();
+        sim.expect("db3 is excluded", 3_000, () -> !ready().candidates().contains(last.address()));
+
+        db1.kill();
+
+        expectMaster(db2);
+    }
+
     @Test
     void when_the_only_listed_replica_dies_with_the_master_then_the_stopped_one_is_the_last_resort() {
         start(Setup.asynchronous(MYSQL, 3));

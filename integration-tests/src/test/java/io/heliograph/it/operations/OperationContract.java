@@ -222,7 +222,7 @@ abstract class OperationContract {
     }
 
     @Test
-    void when_acks_are_enabled_after_a_waiting_commit_was_received_then_only_mysql_completes_it() {
+    void when_acks_are_enabled_after_a_waiting_commit_was_received_then_it_keeps_waiting() {
         enableSemiSync();
         succeed(2, new Operation.ConfigureReplica(Acks.OFF, false));
         assertThat(servers.read(2).maySendAcks()).isFalse();
@@ -233,11 +233,8 @@ abstract class OperationContract {
         succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
 
         servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
-        if (servers.read(1).isMariaDb()) {
-            assertThat(servers.hasWaitingCommit(1)).isTrue();
-        } else {
-            awaitResult(waiting, true);
-        }
+        assertThat(servers.hasWaitingCommit(1)).isTrue();
+        assertThat(waiting).isNotDone();
     }
 
     /** Returns the master's GTID set, whose last transaction is only in the relay log of server 2. */

@@ -290,7 +290,7 @@ final class SemiSyncSet {
     }
 
     /**
-     * Ends commits that wait although the replicas have them, without letting any other commit return with one copy. MariaDB's replicas
+     * Ends commits that wait although the replicas have them, without letting any other commit return with one copy. Replicas
      * never acknowledge what they received before their ACKs were enabled.
      */
     List<Action> release() {

@@ -405,9 +405,8 @@ public final class SimServer {
             // an ACK names a position, and so covers everything before it
             int firstWaiting = from.binlog.size() - from.waiting.size();
             for (int i = 0; i < from.waiting.size() && firstWaiting + i < sourcePosition; i++) {
-                // MySQL's master also counts what it skips because the replica has it; MariaDB's waits for a later
-                // transaction
-                if (!isMariaDb || firstWaiting + i < acknowledgedPosition) {
+                // what the source skips, because the replica has it, waits for the ACK of a later transaction
+                if (firstWaiting + i < acknowledgedPosition) {
                     from.waiting.get(i).acks.set(index);
                 }
             }

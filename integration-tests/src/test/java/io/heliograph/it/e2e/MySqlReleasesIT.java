@@ -210,10 +210,12 @@ class MySqlReleasesIT {
                 () -> replica.query("select service_state from performance_schema.replication_connection_status")
                         .equals("ON");
         await("the receiver").atMost(SOON).until(isConnected);
+        int before = node.log().length();
         relay.cutEachAfter(1);
         relay.cutAfter(1);
-        await("the restart").atMost(SOON).until(() -> node.lastLines()
-                .contains("Restarted the receiver of " + replica.address()));
+        await("the restart")
+                .atMost(SOON)
+                .until(() -> node.log().substring(before).contains("Started the receiver of " + replica.address()));
         relay.heal();
         await("the restarted receiver").atMost(SOON).until(isConnected);
     }

@@ -183,8 +183,12 @@ class MySqlReparentIT {
                     System.out.printf("MySQL: no writes for %s ms%n", application.pauses());
                     String master = topology(group).path("master").asText();
                     assertThat(master).isNotEqualTo(old.address());
-                    old.restart();
                     awaitReparentDone(group);
+                    old.startWithoutWaiting(); // writable
+                    await("the end of the rejoin").atMost(SOON).until(() -> topology(group)
+                            .at("/monitoring/rejoining")
+                            .isEmpty());
+                    assertThat(isReadOnly(old)).isTrue();
                 }
             }
         }

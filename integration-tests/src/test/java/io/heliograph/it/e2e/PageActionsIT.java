@@ -175,30 +175,39 @@ class PageActionsIT extends ReparentFixture {
             page.awaitText(
                     "#plan", "would end before it has made a master writable", "keys would stay empty", "cooldown");
             page.type("reason", "too slow");
+            abortAndAwaitNextFailover();
+            page.press("//dialog", "Abort");
+            page.awaitText("#dialog-error", "nothing was aborted");
+            page.complete("Abort", "too slow", "Aborted.");
+            assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
+
+            page.awaitText("#readiness", "blocked: cooldown");
+            page.press("Acknowledge…");
+            page.awaitText("#plan", "The cooldown would end");
+            page.complete("Acknowledge", "cause known", "The cooldown has ended");
+            page.awaitText("#operation", "Running failover: demoting");
         }
         // both replicas lagged, so that the preference does not decide
         await("the promotion").atMost(SOON).until(() -> master() != 1);
-        int promoted = master();
-        page.awaitText(server(promoted), "Master", "writable");
-        page.awaitText("#operation", "repointing");
-        page.press("//dialog", "Abort");
-        page.awaitText("#dialog-error", "nothing was aborted");
-        page.awaitText("#plan", address(promoted));
-        page.press("//dialog", "Cancel");
+        page.awaitText(server(master()), "Master", "writable");
         page.awaitText(".change", "Failover", "Writes stopped for");
         page.awaitText("#readiness", "blocked: cooldown");
+        awaitReparentDone(node); // although the old master is dead
+        await().atMost(SOON).until(() -> page.count("#operation") == 0);
         assertThat(page.text("main")).contains("cooldown until 20").doesNotContainPattern("T[0-9:.]+Z");
         page.inspect("cluster-blocked");
+    }
 
-        page.press("Acknowledge…");
-        page.awaitText("#plan", "The cooldown would end");
-        page.complete("Acknowledge", "cause known", "The cooldown has ended");
-        assertThat(topology().at("/monitoring/cooldownUntil").isNull()).isTrue();
-
-        page.press("Abort…"); // it waits to repoint the old master
-        page.awaitText("#plan", "neither repointed nor fenced");
-        page.complete("Abort", "the old master is gone", "Aborted.", address(promoted) + " accepts writes");
-        assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
+    /** Another operator does this while the dialog is open. */
+    private void abortAndAwaitNextFailover() {
+        long aborted = node.post("/v1/clusters/orders/abort", Map.of())
+                .orThrow()
+                .at("/lastOperation/id")
+                .asLong();
+        node.post("/v1/clusters/orders/acknowledge", Map.of()).orThrow();
+        await("the next failover")
+                .atMost(SOON)
+                .until(() -> topology(node).at("/lastOperation/id").asLong() > aborted);
     }
 
     private static void blockApplier(Connection replica) throws SQLException {

@@ -224,8 +224,12 @@ class ReparentIT extends ReparentFixture {
             String master = topology().path("master").asText();
             int next = master.equals(address(2)) ? 2 : 3;
             assertThat(application.missingOn(next - 1)).isEmpty();
-            databases.server(1).restart(); // writable
             awaitReparentDone(group.awaitLeader());
+            databases.server(1).restart(); // writable
+            await("the end of the rejoin")
+                    .atMost(SOON)
+                    .until(() -> topology().at("/monitoring/rejoining").isEmpty());
+            assertThat(query(1, "select @@read_only + 0")).isEqualTo("1");
             // an unacknowledged write is an errant transaction, which prevents the rejoin
             if (topology().path("lastOperation").path("errantServers").isEmpty()) {
                 await("the former master").atMost(SOON).untilAsserted(() -> assertThat(application.rowsOf(0))
@@ -326,7 +330,7 @@ class ReparentIT extends ReparentFixture {
         group.awaitLeader().delete("/v1/clusters/orders?deleteKeys=true").orThrow();
         List<String> setUp = setUpOfReadme();
         setUp.forEach(this::runInShell);
-        assertThat(isAutoFailoverActive()).isTrue();
+        assertThat(isProtected()).isTrue();
         awaitHealthy();
 
         databases.server(1).stop();
@@ -430,7 +434,8 @@ class ReparentIT extends ReparentFixture {
 
     /** An operator has disabled semi-synchronous replication for a moment. */
     @Test
-    void when_automatic_failover_was_suspended_then_the_printed_command_allows_it_again() throws Exception {
+    void when_semi_sync_is_turned_off_on_the_master_then_the_leader_turns_it_on_and_protection_returns()
+            throws Exception {
         replicateSemiSynchronously();
         await("automatic failover")
                 .atMost(SOON)
@@ -438,21 +443,20 @@ class ReparentIT extends ReparentFixture {
                                 .patch("/v1/clusters/orders", Map.of("autoFailover", true))
                                 .status()
                         == 200);
+        await("the protection").atMost(SOON).until(this::isProtected);
+        String before = query(1, "select @@global.gtid_binlog_pos");
+
         databases.run(1, "set global rpl_semi_sync_master_enabled = 0");
-        await("suspended")
-                .atMost(SOON)
-                .until(() -> topology().path("monitoring").path("suspended").asBoolean());
-        await("semi-sync replicas")
-                .atMost(SOON)
-                .untilAsserted(() -> runSuggestedCommand("failover-unavailable", "--auto-failover"));
-        assertThat(isAutoFailoverActive()).isTrue();
+
+        await("the marker").atMost(SOON).until(() -> !query(1, "select @@global.gtid_binlog_pos")
+                .equals(before));
+        assertThat(query(1, "select @@global.rpl_semi_sync_master_enabled + 0")).isEqualTo("1");
+        await("the protection").atMost(SOON).until(this::isProtected);
         awaitHealthy();
     }
 
-    private boolean isAutoFailoverActive() {
-        JsonNode monitoring = topology().path("monitoring");
-        return monitoring.path("autoFailover").asBoolean()
-                && !monitoring.path("suspended").asBoolean();
+    private boolean isProtected() {
+        return topology().at("/monitoring/protected").asBoolean();
     }
 
     private void awaitHealthy() {

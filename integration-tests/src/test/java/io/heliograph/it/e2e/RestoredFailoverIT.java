@@ -27,7 +27,7 @@ class RestoredFailoverIT {
     private static final String CLUSTER = "/v1/clusters/orders";
 
     @Test
-    void when_a_snapshot_has_an_unfinished_failover_then_the_restored_group_changes_no_server(@TempDir Path directory)
+    void when_a_snapshot_has_a_pending_rejoin_then_the_restored_group_changes_no_server(@TempDir Path directory)
             throws Exception {
         try (MariaDbReplicas databases = MariaDbReplicas.start(2);
                 HeliographGroup group = HeliographGroup.builder()
@@ -52,7 +52,7 @@ class RestoredFailoverIT {
                     .orThrow();
             databases.server(1).stop();
             node.post(CLUSTER + "/failover", Map.of()).orThrow();
-            assertThat(topology(node).at("/lastOperation/phase").asText()).isEqualTo("repointing");
+            assertThat(topology(node).at("/monitoring/rejoining/0").asText()).isEqualTo(first);
             String saved = directory.resolve("saved").toString();
             assertSucceeded(
                     group.cli("snapshot", "save", saved, "-e", node.httpUri().toString()));

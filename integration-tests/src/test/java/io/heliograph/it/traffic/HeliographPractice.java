@@ -160,7 +160,7 @@ final class HeliographPractice implements Practice {
         return reparents;
     }
 
-    /** Turns automatic failover on, also after a suspension, and ends the cooldown. */
+    /** Turns automatic failover on, and ends the cooldown. */
     void enableAutoFailover() {
         ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
         if (allowsDataLoss) {
@@ -231,7 +231,7 @@ final class HeliographPractice implements Practice {
                 .findFirst();
     }
 
-    /** Waits until the reparent is done. Returns false if this server has errant transactions and must be rebuilt. */
+    /** Waits until the reparent is done, and the leader has tried to rejoin this server. Returns false if this server has errant transactions and must be rebuilt. */
     boolean awaitRejoin(DataCentre server, DataCentre master) {
         JsonNode[] last = {JSON.createObjectNode()};
         await(() -> centres.stream().anyMatch(centre -> {
@@ -240,7 +240,10 @@ final class HeliographPractice implements Practice {
             last[0] = topology.path("lastOperation");
             // a node that was cut off can still report the reparent before this one
             return topology.path("master").asText().equals(master.database().address())
-                    && last[0].path("phase").asText().equals("done");
+                    && last[0].path("phase").asText().equals("done")
+                    && !topology.at("/monitoring/rejoining")
+                            .toString()
+                            .contains(server.database().address());
         }));
         return !last[0].path("errantServers")
                 .toString()

@@ -1,0 +1,368 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.testing.Patience;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * The life of a cluster with automatic failover, while an application writes. Each failure starts from the state that the one before has
+ * left. Whenever the master changes, the new one must have every acknowledged write.
+ */
+abstract class ProtectionContract {
+
+    private static final Duration SOON = Patience.seconds(30);
+    private static final String CLUSTER = "/v1/clusters/orders";
+
+    /** Longer than the leader needs to act on a change. */
+    private static final Duration SEVERAL_ROUNDS = Duration.ofSeconds(3);
+
+    /** The documented time until a master commits alone, and from a replica's return to the next write. */
+    private static final Duration FIVE_SECONDS = Duration.ofSeconds(5);
+
+    @RegisterExtension
+    static final SharedGroup NODE =
+            new SharedGroup(() -> HeliographGroup.builder().nodes("dc1").topology(RelayedServers.topology()));
+
+    private final RelayedServers.Product product;
+    private final RelayedServers servers;
+    private HeliographNode node;
+    private WritingApplication application;
+
+    ProtectionContract(RelayedServers.Product product) {
+        this.product = product;
+        this.servers = new RelayedServers(product);
+    }
+
+    /** Takes servers with default settings to a protected cluster that prefers server 2. */
+    private void start() throws Exception {
+        servers.start(3);
+        node = NODE.get().awaitLeader();
+        node.put(CLUSTER, Map.of("master", servers.address(1), "servers", servers.addresses()))
+                .orThrow();
+        application = WritingApplication.start(servers.jdbcUrls());
+        for (int replica : List.of(2, 3)) {
+            eventually("the table", () -> assertThat(servers.query(replica, "show tables like 'numbers'"))
+                    .isNotEmpty());
+        }
+        long begin = System.nanoTime();
+
+        heliograph("cluster configure orders --auto-failover --prefer " + servers.address(2));
+
+        report("set-up", since(begin));
+        assertThat(topology().at("/monitoring/protected").asBoolean()).isTrue();
+        awaitProtectionBy(2, 3);
+    }
+
+    @AfterEach
+    void stop() throws InterruptedException {
+        servers.close();
+        if (application != null) {
+            application.close();
+        }
+    }
+
+    @Test
+    void when_the_old_master_stays_dead_then_the_cluster_survives_a_restart_and_a_second_failover() throws Exception {
+        start();
+        killMasterAndExpect(2, "first failover");
+        awaitProtectionBy(3);
+        assertThat(numbers("/monitoring/rejoining")).containsExactly(1);
+
+        // MariaDB can truncate its last transactions, and then server 3 takes over
+        assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
+        servers.kill(2);
+        servers.startAgain(2);
+        report("restart of the master in the cooldown, from its return", timeToNextWrite());
+        int replica = master() == 2 ? 3 : 2;
+        assertNoWriteIsLost();
+        awaitProtectionBy(replica);
+
+        heliograph("acknowledge orders");
+        awaitCandidates(replica);
+        killMasterAndExpect(replica, "second failover, with the old master dead");
+
+        heliograph("cluster configure orders --remove-server " + servers.address(1));
+        assertThat(numbers("/monitoring/servers")).containsExactlyInAnyOrder(2, 3);
+        assertThat(numbers("/monitoring/rejoining")).doesNotContain(1);
+    }
+
+    @Test
+    void when_the_old_master_has_diverged_then_a_second_failover_runs_and_it_rejoins_after_a_restore()
+            throws Exception {
+        start();
+        servers.network(1).freeze();
+        CompletableFuture<Boolean> isAcknowledged = CompletableFuture.supplyAsync(() -> {
+            try {
+                servers.run(1, "insert into numbers values (-1)");
+                return true;
+            } catch (SQLException e) {
+                return false;
+            }
+        });
+        expectMaster(2, "failover of an isolated master");
+        servers.network(1).heal();
+        eventually("the divergence", () -> assertThat(numbers("/lastOperation/errantServers"))
+                .containsExactly(1));
+        assertThat(isAcknowledged).succeedsWithin(SOON).isEqualTo(false);
+        assertThat(servers.query(1, "select @@global.read_only")).isEqualTo("1");
+        assertThat(node.post(CLUSTER + "/rejoin", Map.of("server", servers.address(1)))
+                        .body()
+                        .path("blockers")
+                        .findValuesAsText("name"))
+                .containsExactly("errant-transactions");
+
+        heliograph("acknowledge orders");
+        awaitCandidates(3);
+        killMasterAndExpect(3, "second failover, with the old master diverged");
+
+        servers.restore(1);
+        heliograph("acknowledge orders --server " + servers.address(1));
+        heliograph("rejoin orders " + servers.address(1));
+        awaitProtectionBy(1);
+        application.stop();
+        eventually("all rows", () -> assertThat(application.rowsOf(0)).isEqualTo(application.rowsOf(2)));
+    }
+
+    @Test
+    void when_one_replica_is_dead_and_the_other_restarts_then_writes_resume_and_the_master_can_fail_over()
+            throws Exception {
+        start();
+        long begin = System.nanoTime();
+        servers.kill(3);
+        awaitProtectionBy(2);
+        report("a dead replica leaves the set", since(begin));
+
+        servers.kill(2);
+        awaitBlockedCommit();
+        Duration blocked = timeToNextWrite();
+        report("the master commits alone", blocked);
+        assertThat(blocked).isBetween(FIVE_SECONDS.minusSeconds(1), Patience.seconds(9));
+        assertThat(topology().at("/monitoring/protected").asBoolean(true)).isFalse();
+        servers.startAgain(2);
+        begin = System.nanoTime();
+        awaitProtectionBy(2);
+        report("protected again, from the replica's return", since(begin));
+
+        heliograph("cluster configure orders --strict");
+        servers.kill(2);
+        awaitBlockedCommit();
+        int written = application.acknowledged().size();
+        always("blocked writes", FIVE_SECONDS.plus(SEVERAL_ROUNDS), () -> assertThat(
+                        application.acknowledged().size())
+                .isEqualTo(written));
+        servers.startAgain(2);
+        Duration resumed = timeToNextWrite();
+        report("strict: writes resume, from the replica's return", resumed);
+        assertThat(resumed).isLessThan(Patience.of(FIVE_SECONDS));
+        awaitProtectionBy(2);
+
+        node.patch(CLUSTER, Map.of("strict", false)).orThrow();
+        awaitCandidates(2);
+        killMasterAndExpect(2, "failover with one of two replicas dead");
+        servers.startAgain(3);
+        awaitProtectionBy(3);
+    }
+
+    @Test
+    void when_the_network_fails_briefly_and_then_a_replica_is_silent_then_only_a_dead_master_is_replaced()
+            throws Exception {
+        start();
+        heliograph("cluster configure orders --failover-delay 30s");
+        servers.network(1).freeze();
+        always("the master", Duration.ofSeconds(10), () -> assertThat(master()).isOne());
+        servers.network(1).heal();
+        Duration resumed = timeToNextWrite();
+        report("network fault of 10 s, from its end", resumed);
+        assertThat(resumed).isLessThan(Patience.of(FIVE_SECONDS));
+        awaitProtectionBy(2, 3);
+        assertThat(master()).isOne();
+        heliograph("cluster configure orders --failover-delay default");
+
+        servers.silence(3);
+        String declaration = "acknowledge orders --stopped " + servers.address(3);
+        eventually("the command", () -> assertThat(
+                        topology().at("/readiness/blockers").findValuesAsText("command"))
+                .contains("heliograph " + declaration));
+        always("the member", SEVERAL_ROUNDS, () -> assertThat(numbers("/monitoring/semiSyncSet"))
+                .contains(3));
+        heliograph(declaration);
+        awaitProtectionBy(2);
+        awaitCandidates(2);
+        killMasterAndExpect(2, "failover with a silent replica");
+    }
+
+    @Test
+    void when_the_operator_stops_replication_threads_then_they_stay_stopped_and_that_replica_is_not_promoted()
+            throws Exception {
+        start();
+        servers.run(2, "stop replica sql_thread");
+        awaitCandidates(3);
+        killMasterAndExpect(3, "failover with the preferred replica ruled out");
+        servers.run(2, "start replica");
+        awaitProtectionBy(2);
+
+        stopReplicationAndExpectItToStay(2);
+        heliograph("pause orders --for 10m");
+        stopReplicationAndExpectItToStay(2);
+        heliograph("resume orders");
+        heliograph("maintenance " + servers.address(2) + " --for 10m");
+        stopReplicationAndExpectItToStay(2);
+        assertNoWriteIsLost();
+    }
+
+    /** For the only replica, whose ACKs the master's commits wait for. Starts it again at the end. */
+    private void stopReplicationAndExpectItToStay(int replica) throws SQLException {
+        servers.run(replica, "stop replica");
+        always("stopped threads", SEVERAL_ROUNDS, () -> assertThat(threads(replica))
+                .isEqualTo("No No"));
+        application.awaitWrites(20);
+        assertThat(threads(replica)).isEqualTo("No No");
+        servers.run(replica, "start replica");
+        awaitProtectionBy(replica);
+    }
+
+    // ---- steps
+
+    private void heliograph(String command) {
+        CliResult result = NODE.get().cli((command + " -e " + node.httpUri()).split(" "));
+        assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+    }
+
+    private void killMasterAndExpect(int successor, String event) throws SQLException {
+        servers.kill(master());
+        expectMaster(successor, event);
+    }
+
+    private void expectMaster(int successor, String event) throws SQLException {
+        eventually(event, () -> {
+            assertThat(master()).isEqualTo(successor);
+            assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
+        });
+        application.awaitWrites(20);
+        report(event + ", without writes", application.outage());
+        assertNoWriteIsLost();
+    }
+
+    private void assertNoWriteIsLost() throws SQLException {
+        assertThat(application.missingOn(master() - 1)).isEmpty();
+    }
+
+    /** Waits until exactly these replicas protect the cluster, by the log and by the servers' own state. */
+    private void awaitProtectionBy(int... replicas) {
+        eventually("the protection", () -> {
+            assertThat(topology().at("/monitoring/protected").asBoolean()).isTrue();
+            assertThat(numbers("/monitoring/semiSyncSet"))
+                    .containsExactlyInAnyOrderElementsOf(
+                            IntStream.of(replicas).boxed().toList());
+            int master = master();
+            String prefix = servers.either("@@rpl_semi_sync_master_", "@@rpl_semi_sync_source_");
+            assertThat(servers.query(master, "select concat(%1$senabled + 0, ' ', %1$stimeout)".formatted(prefix)))
+                    .isEqualTo("1 86400000");
+            for (int replica : replicas) {
+                assertThat(threads(replica)).isEqualTo("Yes Yes");
+                assertThat("127.0.0.1:" + servers.replicaStatus(replica, "Source_Port"))
+                        .isEqualTo(servers.address(master));
+                assertThat(servers.replicaStatus(replica, "Connect_Retry")).isEqualTo("1");
+                assertThat(servers.query(
+                                replica,
+                                "select concat(@@slave_net_timeout, ' ', @@rpl_semi_sync_%s_enabled + 0)"
+                                        .formatted(servers.either("slave", "replica"))))
+                        .isEqualTo("4 1");
+            }
+        });
+        application.awaitWrites(20);
+    }
+
+    private void awaitCandidates(Integer... candidates) {
+        eventually(
+                "readiness", () -> assertThat(numbers("/readiness/candidates")).containsExactlyInAnyOrder(candidates));
+    }
+
+    private void awaitBlockedCommit() {
+        await("a blocked commit")
+                .atMost(SOON)
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> !servers.query(
+                                master(),
+                                "select id from information_schema.processlist where state like 'Waiting for semi-sync%'")
+                        .isEmpty());
+    }
+
+    private Duration timeToNextWrite() {
+        long begin = System.nanoTime();
+        int written = application.acknowledged().size();
+        eventually("the next write", () -> assertThat(application.acknowledged().size())
+                .isGreaterThan(written));
+        return since(begin);
+    }
+
+    private void eventually(String what, ThrowingRunnable assertion) {
+        await(what).atMost(SOON).untilAsserted(() -> withTopology(assertion));
+    }
+
+    private void always(String what, Duration time, ThrowingRunnable assertion) {
+        await(what)
+                .during(time)
+                .atMost(time.plus(SOON))
+                .failFast(what, () -> withTopology(assertion))
+                .until(() -> true);
+    }
+
+    private void withTopology(ThrowingRunnable assertion) throws Throwable {
+        try {
+            assertion.run();
+        } catch (AssertionError e) {
+            throw new AssertionError(e.getMessage() + "\n" + topology(), e);
+        }
+    }
+
+    private void report(String event, Duration time) {
+        System.out.printf("%s: %s: %d ms%n", product, event, time.toMillis());
+    }
+
+    // ---- facts
+
+    private static Duration since(long nanos) {
+        return Duration.ofNanos(System.nanoTime() - nanos);
+    }
+
+    private JsonNode topology() {
+        return node.get(CLUSTER + "/topology").orThrow();
+    }
+
+    private int master() {
+        return servers.addresses().indexOf(topology().path("master").asText()) + 1;
+    }
+
+    /** The numbers of the servers in a list of the topology. */
+    private List<Integer> numbers(String pointer) {
+        List<Integer> numbers = new ArrayList<>();
+        topology()
+                .at(pointer)
+                .forEach(address -> numbers.add(servers.addresses().indexOf(address.asText()) + 1));
+        return numbers;
+    }
+
+    /** Whether receiver and applier run. */
+    private String threads(int replica) throws SQLException {
+        return servers.replicaStatus(replica, "Replica_IO_Running") + " "
+                + servers.replicaStatus(replica, "Replica_SQL_Running");
+    }
+}

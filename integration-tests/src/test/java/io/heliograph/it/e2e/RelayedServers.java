@@ -1,0 +1,222 @@
+package io.heliograph.it.e2e;
+
+import static org.awaitility.Awaitility.await;
+
+import io.heliograph.it.daemon.TcpRelay;
+import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.it.servers.MySqlServer.Release;
+import io.heliograph.it.servers.RealServer;
+import io.heliograph.testing.FreePorts;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * A master and its asynchronous replicas, with the default timeouts. Each server starts read-only after a crash, as the documentation asks
+ * for. Nodes, replicas and applications reach a server through a relay, which is its network; the test's own statements bypass that. Servers
+ * are numbered from 1, the initial master.
+ */
+final class RelayedServers implements AutoCloseable {
+
+    enum Product {
+        MARIADB,
+        MYSQL_8_4
+    }
+
+    private record Server(RealServer process, String address, String url, String user, String password) {}
+
+    private final Product product;
+    private final List<Server> servers = new ArrayList<>();
+    private final List<TcpRelay> relays = new ArrayList<>();
+
+    RelayedServers(Product product) {
+        this.product = product;
+    }
+
+    void start(int count) throws SQLException, IOException {
+        List<RealServer> processes = Concurrently.start(IntStream.rangeClosed(1, count)
+                .<Supplier<RealServer>>mapToObj(number -> () -> launch(number))
+                .toList());
+        processes.forEach(process -> servers.add(describe(process)));
+        for (int number = 1; number <= count; number++) {
+            prepare(number);
+            relays.add(relayTo(number, FreePorts.next()));
+        }
+        String change = either(
+                "change master to master_host = '127.0.0.1', master_port = %d, master_user = '%s', master_password = '%s',"
+                        + " master_use_gtid = slave_pos",
+                "change replication source to source_host = '127.0.0.1', source_port = %d, source_user = '%s',"
+                        + " source_password = '%s', source_auto_position = 1, source_ssl = 1");
+        for (int number = 2; number <= count; number++) {
+            run(
+                    number,
+                    change.formatted(
+                            network(1).port(), server(1).user(), server(1).password()),
+                    "start replica");
+        }
+        run(1, "set global read_only = 0");
+    }
+
+    private RealServer launch(int number) {
+        String id = "--server-id=" + number;
+        return product == Product.MARIADB
+                ? MariaDbServer.start(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE")
+                : MySqlServer.start(Release.V8_4, id, Release.V8_4.semiSyncPlugins());
+    }
+
+    private static Server describe(RealServer process) {
+        if (process instanceof MariaDbServer server) {
+            return new Server(server, server.address(), server.jdbcUrl(), server.user(), server.password());
+        }
+        MySqlServer server = (MySqlServer) process;
+        return new Server(server, server.address(), server.jdbcUrl(), server.user(), server.password());
+    }
+
+    /** Leaves a server read-only, with the accounts, and without any transaction. */
+    private void prepare(int number) throws SQLException, IOException {
+        String password = "@'%' identified by '" + MariaDbReplicas.PASSWORD + "'";
+        String privileges = either(
+                "slave monitor, replication slave admin, replication master admin, read only admin, connection admin,"
+                        + " binlog monitor, set user",
+                "replication client, replication_slave_admin, system_variables_admin, connection_admin, system_user");
+        String readOnly = "set global " + either("read_only", "super_read_only") + " = 1";
+        run(
+                number,
+                "create user " + MariaDbReplicas.ADMIN + password,
+                "grant " + privileges + ", event, process, reload on *.* to " + MariaDbReplicas.ADMIN + "@'%'",
+                "create user " + MariaDbReplicas.APPLICATION + password,
+                "grant all on " + query(number, "select database()") + ".* to " + MariaDbReplicas.APPLICATION + "@'%'",
+                either("reset master", Release.V8_4.resetBinaryLogs()),
+                readOnly);
+        Files.writeString(
+                Path.of(query(number, "select @@global.init_file")), readOnly + ";\n", StandardOpenOption.APPEND);
+    }
+
+    private TcpRelay relayTo(int number, int port) {
+        return TcpRelay.start(port, Integer.parseInt(server(number).address().split(":")[1]));
+    }
+
+    private Server server(int number) {
+        return servers.get(number - 1);
+    }
+
+    String either(String mariaDb, String mySql) {
+        return product == Product.MARIADB ? mariaDb : mySql;
+    }
+
+    TcpRelay network(int number) {
+        return relays.get(number - 1);
+    }
+
+    String address(int number) {
+        return "127.0.0.1:" + network(number).port();
+    }
+
+    List<String> addresses() {
+        return IntStream.rangeClosed(1, servers.size()).mapToObj(this::address).toList();
+    }
+
+    /** For applications. */
+    List<String> jdbcUrls() {
+        return IntStream.rangeClosed(1, servers.size())
+                .mapToObj(number -> server(number).url().replace(server(number).address(), address(number)))
+                .toList();
+    }
+
+    /** The section {@code topology} of a node's configuration. */
+    static Map<String, Object> topology() {
+        Map<String, Object> login = new HashMap<>(MariaDbReplicas.login(MariaDbReplicas.ADMIN));
+        login.put("trust-server-keys", true);
+        return Map.of("interval", "1s", "mysql", login, "replication", MariaDbReplicas.replicationLogin());
+    }
+
+    /** Sends SIGKILL. Afterwards, its address refuses connections. */
+    void kill(int number) {
+        server(number).process().stop();
+        network(number).close();
+    }
+
+    /** Sends SIGSTOP, and silences its address, as if its host had lost power. */
+    void silence(int number) {
+        server(number).process().pause();
+        network(number).freeze();
+    }
+
+    /** Starts a killed server, and returns when its address accepts connections. */
+    void startAgain(int number) {
+        server(number).process().startWithoutWaiting();
+        await("server " + number)
+                .atMost(Patience.seconds(90))
+                .pollInterval(Duration.ofMillis(50))
+                .ignoreExceptions()
+                .until(() -> query(number, "select @@global.read_only").equals("1"));
+        relays.set(number - 1, relayTo(number, network(number).port()));
+    }
+
+    /** Replaces a server with one that has no source, as if restored from a backup that predates every transaction. */
+    void restore(int number) throws SQLException, IOException {
+        kill(number);
+        server(number).process().close();
+        // MySQL would skip the transactions that have its own server_id
+        servers.set(number - 1, describe(launch(product == Product.MARIADB ? number : number + servers.size())));
+        prepare(number);
+        relays.set(number - 1, relayTo(number, network(number).port()));
+    }
+
+    private Connection connect(int number) throws SQLException {
+        return DriverManager.getConnection(
+                server(number).url(), server(number).user(), server(number).password());
+    }
+
+    void run(int number, String... statements) throws SQLException {
+        try (Connection connection = connect(number);
+                Statement statement = connection.createStatement()) {
+            for (String each : statements) {
+                statement.execute(each);
+            }
+        }
+    }
+
+    /** Returns the first column of the first row; empty if there is no row. */
+    String query(int number, String sql) throws SQLException {
+        try (Connection connection = connect(number);
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery(sql)) {
+            return result.next() ? result.getString(1) : "";
+        }
+    }
+
+    /** Returns a column of {@code SHOW REPLICA STATUS}, by MySQL's name; empty for a server without a source. */
+    String replicaStatus(int number, String column) throws SQLException {
+        try (Connection connection = connect(number);
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery("show replica status")) {
+            return result.next()
+                    ? result.getString(either(column.replace("Replica", "Slave").replace("Source", "Master"), column))
+                    : "";
+        }
+    }
+
+    @Override
+    public void close() {
+        relays.forEach(TcpRelay::close);
+        servers.forEach(server -> server.process().close());
+    }
+}

@@ -12,6 +12,7 @@ import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.Wi
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
@@ -23,6 +24,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.node.ProcessFailStop;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -41,6 +43,7 @@ import java.util.random.RandomGenerator;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -231,6 +234,29 @@ class ArchitectureTest {
                 .should()
                 .callMethodWhere(target(
                         nameMatching("isPromotable|promotionBlockers|preventsPromotion|noPromote|isSameDcOnly"))));
+    }
+
+    @Test
+    void when_mariadb_and_mysql_differ_then_only_the_flavor_knows_the_product() throws IOException {
+        hold(noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.db\\.(MariaDb|MySql)?Flavor")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*\\.db\\.(MariaDb|MySql)Flavor"));
+        hold(noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.db\\.client\\.MySqlConnection")
+                .should()
+                .callMethod(Flavor.class, "product"));
+        Pattern productTest = Pattern.compile("\\b(is|of)MariaDb\\b|\"MariaDB\"");
+        try (Stream<Path> files = Files.walk(Path.of("src", "main", "java"))) {
+            assertThat(files.filter(Files::isRegularFile))
+                    .filteredOn(file ->
+                            productTest.matcher(contentOf(file.toFile())).find())
+                    .extracting(file -> file.getFileName().toString())
+                    .containsExactlyInAnyOrder("Flavor.java", "MariaDbFlavor.java", "GtidSet.java");
+        }
     }
 
     @Test

@@ -26,8 +26,8 @@ public record OptionFile(List<String> lines, List<String> restartFor) {
             ServerStatus status, ServerStatus master, boolean isLossless, boolean isPromotable, boolean runsEvents) {
         List<String> lines = new ArrayList<>();
         List<String> restartFor = new ArrayList<>();
-        lines.add(status.readOnlyVariable() + " = 1");
-        lines.add(status.netTimeoutVariable() + " = " + status.shortNetTimeoutSeconds());
+        lines.add(status.flavor().readOnlyVariable() + " = 1");
+        lines.add(status.flavor().netTimeoutVariable() + " = " + status.shortNetTimeoutSeconds());
         if (!isPromotable) {
             return new OptionFile(lines, restartFor);
         }
@@ -49,13 +49,11 @@ public record OptionFile(List<String> lines, List<String> restartFor) {
             restartFor.add("the semi-sync plugins, unless you install them with --sql");
         }
         // "loose" lets MySQL start without the plugin
-        String prefix = (status.isMariaDb() ? "" : "loose_") + "rpl_semi_sync_" + sides.get(0);
+        String prefix = (status.flavor().needsSemiSyncPlugins() ? "loose_" : "") + "rpl_semi_sync_" + sides.get(0);
         lines.add("sync_binlog = 1");
         lines.add(prefix + "_timeout = " + Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS));
-        lines.add(prefix + "_wait_point = " + ServerStatus.WAIT_POINT);
-        if (status.isMariaDb()) {
-            lines.add("init_rpl_role = SLAVE"); // every version accepts it; it has an effect since 10.11.9 and 11.4.3
-        }
+        lines.add(prefix + "_wait_point = " + RoleSettings.WAIT_POINT);
+        lines.addAll(status.flavor().semiSyncRecoveryOptions());
         return new OptionFile(lines, restartFor);
     }
 

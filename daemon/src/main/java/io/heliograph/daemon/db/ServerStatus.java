@@ -4,8 +4,6 @@ import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -62,29 +60,18 @@ public record ServerStatus(
 
     /** With a shorter semi-sync timeout, replication counts as asynchronous. */
     public static final long DAY_MILLIS = 86_400_000;
-
-    /** With any other, a semi-sync master shows a transaction to clients before a replica has it. */
-    static final String WAIT_POINT = "AFTER_SYNC";
-
-    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
     public static final int MAX_NET_TIMEOUT_SECONDS = 10;
     /** The {@code replica_net_timeout} that replaces a longer one. */
     private static final int NET_TIMEOUT_SECONDS = 4;
     /** The key in {@link #settings} for a replica's heartbeat period in seconds. Only MariaDB's replication status has it. */
     public static final String HEARTBEAT_PERIOD = "heartbeat_period";
-
     /** The key in {@link #settings} for the seconds between two attempts of a receiver to connect. */
     public static final String CONNECT_RETRY = "connect_retry";
-
     /** The key in {@link #settings} for the number of the error with which the applier has stopped; 0 for none. */
     public static final String APPLIER_ERROR = "applier_error";
-
     /** The key in {@link #settings} for the delay of a replica in seconds. */
     public static final String DELAY = "delay";
-
-    /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default; MariaDB has no such option before 12.0. */
-    private static final int RETRY_COUNT = 30 * 86_400;
 
     /**
      * Clients whose writes hang on a reachable server.
@@ -389,7 +376,7 @@ public record ServerStatus(
 
     /** Whether a replica that has received this has a commit that waits here. MySQL adds its GTID only after the ACK, MariaDB before. */
     public boolean areWaitingCommitsIn(GtidSet received) {
-        return received.contains(position) && (isMariaDb() || !position.contains(received.of(id)));
+        return received.contains(position) && (flavor().executesBeforeAck() || !position.contains(received.of(id)));
     }
 
     /** Whether semi-sync is enabled, but a timeout has made commits asynchronous. */
@@ -408,15 +395,8 @@ public record ServerStatus(
         return millis < 0 ? Long.MAX_VALUE : millis;
     }
 
-    /** The name of the variable for the number of ACKs that a commit needs. MariaDB has none, and always needs one. */
-    public String ackCountVariable() {
-        return settings.containsKey("rpl_semi_sync_source_enabled")
-                ? "rpl_semi_sync_source_wait_for_replica_count"
-                : "rpl_semi_sync_master_wait_for_slave_count";
-    }
-
     public int requiredAcks() {
-        return Integer.parseInt(settings.getOrDefault(ackCountVariable(), "1"));
+        return Integer.parseInt(settings.getOrDefault(new RoleSettings(this).ackCountVariable(), "1"));
     }
 
     /** The number of ACKs that a commit waits for, if it waits at least a day even when no replica is connected; otherwise 0. */
@@ -426,44 +406,8 @@ public record ServerStatus(
                 : 0;
     }
 
-    private boolean waitsWithoutReplicas() {
-        return isOn(settings.getOrDefault(waitNoReplicaVariable(), "1"));
-    }
-
-    /** The assignments of global variables that make this server a semi-sync master, in the order in which to make them. */
-    public List<String> masterAssignments(int acks, long timeoutMillis) {
-        List<String> assignments = new ArrayList<>();
-        if (isSemiSyncReplica()) {
-            assignments.add(semiSyncVariable(false, "enabled") + " = 0");
-        }
-        assignments.add(semiSyncVariable(true, "timeout") + " = " + timeoutMillis);
-        if (!WAIT_POINT.equals(settings.getOrDefault(semiSyncVariable(true, "wait_point"), WAIT_POINT))) {
-            assignments.add(semiSyncVariable(true, "wait_point") + " = " + WAIT_POINT);
-        }
-        if (!waitsWithoutReplicas()) {
-            assignments.add(waitNoReplicaVariable() + " = ON");
-        }
-        if (acks != requiredAcks()) {
-            assignments.add(ackCountVariable() + " = " + acks);
-        }
-        assignments.add(semiSyncVariable(true, "enabled") + " = 1");
-        return assignments;
-    }
-
-    /**
-     * The assignments of global variables that it lacks as a replica.
-     *
-     * @param setsTimeout whether to shorten a long net timeout
-     */
-    public List<String> replicaAssignments(Operation.Acks acks, boolean setsTimeout) {
-        List<String> assignments = new ArrayList<>();
-        if (acks == (isSemiSyncReplica() ? Operation.Acks.OFF : Operation.Acks.ON)) {
-            assignments.add(semiSyncVariable(false, "enabled") + (acks == Operation.Acks.ON ? " = 1" : " = 0"));
-        }
-        if (setsTimeout && hasLongNetTimeout()) {
-            assignments.add(netTimeoutVariable() + " = " + NET_TIMEOUT_SECONDS);
-        }
-        return assignments;
+    boolean waitsWithoutReplicas() {
+        return isOn(settings.getOrDefault(new RoleSettings(this).waitNoReplicaVariable(), "1"));
     }
 
     /**
@@ -474,7 +418,7 @@ public record ServerStatus(
         return hasLongNetTimeout() || needsTimeoutOptions();
     }
 
-    /** Whether it needs the {@link #timeoutOptions}, or may: MySQL does not report its heartbeat period. */
+    /** Whether it needs the {@link RoleSettings#timeoutOptions}, or may: MySQL does not report its heartbeat period. */
     public boolean needsTimeoutOptions() {
         String period = settings.getOrDefault(HEARTBEAT_PERIOD, "");
         boolean hasSlowHeartbeat = period.matches("\\d+(\\.\\d+)?")
@@ -483,14 +427,14 @@ public record ServerStatus(
         return hasSlowHeartbeat || !settings.getOrDefault(CONNECT_RETRY, "1").equals("1");
     }
 
-    /** Whether setting its timeouts stops its applier, and discards its relay log. MySQL changes these options while the applier runs. */
+    /** Whether setting its timeouts stops its applier, and discards its relay log. */
     public boolean mustDrainForTimeouts() {
-        return isMariaDb() && needsTimeoutOptions();
+        return !flavor().changesOptionsWhileApplying() && needsTimeoutOptions();
     }
 
-    /** MariaDB discards its relay log if the receiver starts while the applier is stopped. */
+    /** Whether it keeps its relay log if its receiver is stopped and started. */
     public boolean canRestartReceiver() {
-        return !isMariaDb() || sources.stream().allMatch(Source::isApplying);
+        return !flavor().discardsRelayLogOnStart() || sources.stream().allMatch(Source::isApplying);
     }
 
     /** Whether it replicates, and would lose nothing of its relay log if its timeouts were set. */
@@ -502,20 +446,6 @@ public record ServerStatus(
                 && (!mustDrainForTimeouts() || (!isDelayed() && lagSeconds() <= 1));
     }
 
-    /** The options of {@code CHANGE MASTER} that suit the net timeout of the {@link #replicaAssignments}. */
-    public String timeoutOptions() {
-        int timeout = shortNetTimeoutSeconds();
-        return (isMariaDb() ? "master_" : "source_") + HEARTBEAT_PERIOD + " = " + (timeout < 2 ? "0.5" : timeout / 2)
-                + ", " + retryOptions();
-    }
-
-    /** The options of {@code CHANGE MASTER} with which a receiver tries to connect every second. */
-    public String retryOptions() {
-        return isMariaDb()
-                ? "master_connect_retry = 1"
-                : "source_connect_retry = 1, source_retry_count = " + RETRY_COUNT;
-    }
-
     /** Whether it has an {@code SQL_Delay}. */
     public boolean isDelayed() {
         return !settings.getOrDefault(DELAY, "0").equals("0");
@@ -525,7 +455,7 @@ public record ServerStatus(
         return !settings.getOrDefault(APPLIER_ERROR, "0").equals("0");
     }
 
-    /** Whether it has the {@link #readOnlyVariable} set. */
+    /** Whether it has the {@link Flavor#readOnlyVariable} set. */
     public boolean isReadOnlyForAll() {
         return !isWritable && isOn(settings.getOrDefault("super_read_only", "ON"));
     }
@@ -534,55 +464,14 @@ public record ServerStatus(
         return hasLongNetTimeout() ? NET_TIMEOUT_SECONDS : netTimeoutSeconds();
     }
 
-    /** Computes {@link #failoverWarnings} for the server's current role. */
-    public ServerStatus withFailoverWarnings() {
-        List<String> found = new ArrayList<>();
-        if (!sources.isEmpty() && hasLongNetTimeout()) {
-            found.add("needs " + netTimeoutSeconds() + " s to detect a dead master; set " + netTimeoutVariable()
-                    + " to a few seconds");
-        } else if (sources.isEmpty() && !isSemiSyncMaster()) {
-            found.add("can lose committed transactions: semi-synchronous replication is off");
-        } else if (sources.isEmpty()) {
-            String waitPoint = semiSyncVariable(true, "wait_point");
-            if (semiSyncTimeoutMillis() < DAY_MILLIS) {
-                found.add("would fall back to asynchronous replication when isolated: "
-                        + semiSyncVariable(true, "timeout") + " is below a day");
-            }
-            if (!WAIT_POINT.equals(settings.get(waitPoint))) {
-                found.add("exposes transactions before a replica has them: " + waitPoint + " is not " + WAIT_POINT);
-            }
-            if (!waitsWithoutReplicas()) {
-                found.add("would fall back to asynchronous replication when no replica is connected: "
-                        + waitNoReplicaVariable() + " is off");
-            }
-        }
-        return copy(isWritable, sources, found, blockedWrites);
-    }
-
-    /** The name of the variable that keeps commits waiting while no replica is connected. */
-    public String waitNoReplicaVariable() {
-        return settings.containsKey("rpl_semi_sync_source_enabled")
-                ? "rpl_semi_sync_source_wait_no_replica"
-                : "rpl_semi_sync_master_wait_no_slave";
-    }
-
     /** Whether, as a replica, it would take too long to detect a dead master. */
     public boolean hasLongNetTimeout() {
         return netTimeoutSeconds() > MAX_NET_TIMEOUT_SECONDS;
     }
 
-    public String netTimeoutVariable() {
-        return isMariaDb() ? "slave_net_timeout" : "replica_net_timeout";
-    }
-
-    private int netTimeoutSeconds() {
+    int netTimeoutSeconds() {
         return Integer.parseInt(
                 settings.getOrDefault("slave_net_timeout", settings.getOrDefault("replica_net_timeout", "60")));
-    }
-
-    /** {@code read_only} does not stop a MySQL user with all privileges. */
-    public String readOnlyVariable() {
-        return isMariaDb() ? "read_only" : "super_read_only";
     }
 
     /**
@@ -593,27 +482,18 @@ public record ServerStatus(
         return executed().subtract(master.executed()).subtract(executed().of(master.id()));
     }
 
-    // ---- version
-
-    public boolean isMariaDb() {
-        return settings.getOrDefault("version", "").contains("MariaDB");
+    /** The dialect and behaviour of a MySQL or MariaDB server. Only the node that has probed it knows its version. */
+    public Flavor flavor() {
+        return Flavor.of(settings.getOrDefault("version", ""));
     }
 
     /** Major and minor version, such as 10.11. */
     public String version() {
-        int[] numbers = numbers(settings.getOrDefault("version", ""));
-        return numbers.length == 0 ? "" : numbers[0] + "." + numbers[1];
+        return flavor().version();
     }
 
-    public static boolean isOlder(String one, String other) {
-        return !one.equals(other) && Arrays.compare(numbers(one), numbers(other)) < 0;
-    }
-
-    /** Major and minor version: {@code [10, 11]} for {@code 10.11.6-MariaDB}. */
-    private static int[] numbers(String version) {
-        Matcher found = VERSION.matcher(version);
-        return found.lookingAt()
-                ? new int[] {Integer.parseInt(found.group(1)), Integer.parseInt(found.group(2))}
-                : new int[0];
+    /** Computes {@link #failoverWarnings} for the server's current role. */
+    public ServerStatus withFailoverWarnings() {
+        return copy(isWritable, sources, ServerAdvice.failoverWarnings(this), blockedWrites);
     }
 }

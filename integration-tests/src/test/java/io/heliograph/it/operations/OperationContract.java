@@ -161,9 +161,9 @@ abstract class OperationContract {
 
         servers.beginPrivilegedCommit(1);
 
-        boolean isMariaDb = servers.read(1).isMariaDb();
+        boolean canBypass = servers.read(1).flavor().canBypassReadOnly();
         servers.eventually(() ->
-                assertThat(run(1, new Operation.FindCommittingClient()).value()).matches(isMariaDb ? ".+@.+" : ""));
+                assertThat(run(1, new Operation.FindCommittingClient()).value()).matches(canBypass ? ".+@.+" : ""));
     }
 
     // ---- StopReceiver, StartApplier, StartReceiver, ConfigureReplica
@@ -264,7 +264,7 @@ abstract class OperationContract {
         succeed(2, new Operation.StopReceiver(false));
         succeed(2, new Operation.StartApplier());
 
-        if (servers.read(2).isMariaDb()) {
+        if (servers.read(2).flavor().discardsRelayLogOnStart()) {
             assertThat(written.subtract(servers.read(2).retrieved()).size()).isOne();
         } else {
             awaitReplicated(1, 2);

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
@@ -13,13 +14,19 @@ import java.util.Objects;
  * Whether one of a node's users can log in to a MySQL or MariaDB server, and which privileges it lacks. The nodes exchange it as JSON.
  *
  * @param host the host part of the account that the server chose; after a denial, the node's address as the server sees it
+ * @param needsSemiSyncPlugins see {@link Flavor#needsSemiSyncPlugins}
  * @param denial why the server has rejected the user or its password; empty after a login
  * @param missing the required privileges that the account lacks; after a denial, all that a new account needs
  * @param recommended likewise, the privileges without which only some checks fail
  */
 @JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record LoginCheck(
-        String user, String host, boolean isMariaDb, String denial, List<String> missing, List<String> recommended) {
+        String user,
+        String host,
+        boolean needsSemiSyncPlugins,
+        String denial,
+        List<String> missing,
+        List<String> recommended) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -30,55 +37,51 @@ public record LoginCheck(
      * @return an error only if neither a new account nor a grant would help
      */
     public static Outcome<LoginCheck> run(DatabaseProbe probe, HostPort server, boolean isAdmin) {
-        return MySqlAdmin.Request.outcomeOf(() -> {
-            try (ServerSession session = MySqlAdmin.await(probe.openSession(server, isAdmin))) {
+        return ServerRequest.outcomeOf(() -> {
+            try (ServerSession session = ServerSession.awaitLogin(probe.openSession(server, isAdmin))) {
                 return ofAccount(session, isAdmin);
             } catch (ServerError e) {
                 ServerError.Denial denial = e.denial();
                 if (denial == null) {
                     throw e;
                 }
-                boolean isMariaDb = denial.version().contains("MariaDB");
+                Flavor flavor = denial.flavor();
                 return new LoginCheck(
                         denial.user(),
                         denial.client(),
-                        isMariaDb,
+                        flavor.needsSemiSyncPlugins(),
                         Objects.requireNonNull(e.getMessage()),
-                        isAdmin
-                                ? Privileges.forAdmin(denial.version(), false, false)
-                                : List.of(Privileges.forProbe(isMariaDb, false)),
-                        List.of(isAdmin ? Privileges.forListingAccounts(isMariaDb) : Privileges.PROCESS));
+                        isAdmin ? flavor.adminPrivileges(false, false) : List.of(Privileges.forProbe(flavor, false)),
+                        List.of(isAdmin ? flavor.accountsPrivilege() : Privileges.PROCESS));
             }
         });
     }
 
     private static LoginCheck ofAccount(ServerSession session, boolean isAdmin) throws ServerError, IOException {
-        String version = session.version();
-        boolean isMariaDb = version.contains("MariaDB");
+        Flavor flavor = session.flavor();
         String account =
                 session.run("select current_user() as me", TIMEOUT).get(0).getOrDefault("me", "");
         List<String> missing = List.of();
         List<String> recommended = List.of();
         if (isAdmin) {
-            missing = Privileges.missing(
-                    session, isMariaDb, Privileges.forAdmin(version, false, Privileges.runsEvents(session)));
+            missing = Privileges.missing(session, flavor.adminPrivileges(false, Privileges.runsEvents(session)));
             try {
                 session.run("select user, host, repl_slave_priv from mysql.user limit 0", TIMEOUT);
             } catch (ServerError e) {
-                recommended = List.of(Privileges.forListingAccounts(isMariaDb));
+                recommended = List.of(flavor.accountsPrivilege());
             }
         } else {
-            recommended = Privileges.missing(session, isMariaDb, List.of(Privileges.PROCESS));
+            recommended = Privileges.missing(session, List.of(Privileges.PROCESS));
             try {
                 session.status(TIMEOUT);
             } catch (ServerError e) {
                 if (!StatusQueries.ACCESS_DENIED_ERRORS.contains(e.code())) {
                     throw e;
                 }
-                missing = List.of(Privileges.forProbe(isMariaDb, e.code().equals(StatusQueries.TABLE_DENIED_ERROR)));
+                missing = List.of(Privileges.forProbe(flavor, e.code().equals(StatusQueries.TABLE_DENIED_ERROR)));
             }
         }
         String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
-        return new LoginCheck(session.user(), host, isMariaDb, "", missing, recommended);
+        return new LoginCheck(session.user(), host, flavor.needsSemiSyncPlugins(), "", missing, recommended);
     }
 }

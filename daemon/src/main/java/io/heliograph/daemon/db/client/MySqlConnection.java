@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
@@ -173,8 +174,8 @@ final class MySqlConnection extends SqlConnection {
                 : connected.channel().localAddress() instanceof InetSocketAddress local
                         ? NetUtil.toAddressString(local.getAddress())
                         : "localhost";
-        String flavour = version.isEmpty() && text.contains("MariaDB") ? "MariaDB" : version;
-        return new ServerError(code, message, new ServerError.Denial(login.user(), client, flavour));
+        Flavor flavor = Flavor.of(version.isEmpty() ? Flavor.of(text).product() : version);
+        return new ServerError(code, message, new ServerError.Denial(login.user(), client, flavor));
     }
 
     /** Replaces a replication error, which quotes the statement or the row that failed. */

@@ -1,9 +1,8 @@
 package io.heliograph.daemon.db.client;
 
-import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Flavor;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,63 +21,19 @@ final class Privileges {
 
     static final String REPLICATION = "REPLICATION SLAVE";
 
-    private static final List<String> MARIADB_ADMIN = List.of(
-            "SLAVE MONITOR",
-            "REPLICATION SLAVE ADMIN",
-            "REPLICATION MASTER ADMIN",
-            "READ_ONLY ADMIN",
-            "CONNECTION ADMIN",
-            PROCESS,
-            "RELOAD");
-    private static final List<String> MYSQL_ADMIN = List.of(
-            "REPLICATION CLIENT",
-            "REPLICATION_SLAVE_ADMIN",
-            "SYSTEM_VARIABLES_ADMIN",
-            "CONNECTION_ADMIN",
-            PROCESS,
-            "RELOAD");
-
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private Privileges() {}
 
     /** What a probe needs to query the replication status. */
-    static String forProbe(boolean isMariaDb, boolean isGroupReplication) {
-        return isGroupReplication
-                ? "select on performance_schema.replication_group_members"
-                : isMariaDb ? "slave monitor" : "replication client";
-    }
-
-    /** Lets the admin user see the replication accounts and, on MariaDB, which clients can write despite {@code read_only}. */
-    static String forListingAccounts(boolean isMariaDb) {
-        return isMariaDb ? "select on mysql.*" : "select (user, host, repl_slave_priv) on mysql.user";
-    }
-
-    /**
-     * @param version as in {@code @@version}
-     * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
-     */
-    static List<String> forAdmin(String version, boolean isFailover, boolean runsEvents) {
-        boolean isMariaDb = version.contains("MariaDB");
-        List<String> needed = new ArrayList<>(isMariaDb ? MARIADB_ADMIN : MYSQL_ADMIN);
-        if (!isFailover) {
-            // SYSTEM_USER kills an applier, and clients that have it. Without it, a failover is slower at worst, and so
-            // is not refused
-            needed.add(isMariaDb ? "BINLOG MONITOR" : "SYSTEM_USER");
-        }
-        if (runsEvents) {
-            String definer =
-                    ServerStatus.isOlder(version, MySqlAdmin.MYSQL_NEW_SYNTAX) ? "SET_USER_ID" : "SET_ANY_DEFINER";
-            needed.addAll(isMariaDb ? List.of("EVENT", "SET USER") : List.of("EVENT", definer, "SYSTEM_USER"));
-        }
-        return needed.stream().distinct().toList();
+    static String forProbe(Flavor flavor, boolean isGroupReplication) {
+        return isGroupReplication ? "select on performance_schema.replication_group_members" : flavor.probePrivilege();
     }
 
     /** Those of the global privileges that the session's user lacks, with its active roles. */
-    static List<String> missing(ServerSession session, boolean isMariaDb, List<String> needed)
-            throws ServerError, IOException {
-        String roles = isMariaDb
+    static List<String> missing(ServerSession session, List<String> needed) throws ServerError, IOException {
+        String roles = session.flavor().showsGrantsOfRoles()
                 ? "NONE"
                 : session.run("select current_role() as roles", TIMEOUT).get(0).getOrDefault("roles", "NONE");
         Set<String> granted = new HashSet<>();

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.kv.ServerText;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +13,9 @@ public final class ServerError extends Exception {
      * What a MySQL or MariaDB server reveals when it rejects a user or its password.
      *
      * @param client this node's IP address or host name, as the server sees it; has no wildcards
-     * @param version contains {@code MariaDB} for that flavour; has no number if the server has rejected the host before its handshake
+     * @param flavor has no version if the server has rejected the host before its handshake
      */
-    record Denial(String user, String client, String version) {}
+    record Denial(String user, String client, Flavor flavor) {}
 
     private final String code;
     private final transient @Nullable Denial denial;

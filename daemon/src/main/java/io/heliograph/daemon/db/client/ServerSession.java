@@ -1,11 +1,13 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +19,12 @@ import java.util.concurrent.TimeoutException;
  * <p>Threads: one at a time; every query blocks. Any thread may close it.
  */
 final class ServerSession implements AutoCloseable {
+
+    private static final String UNKNOWN_THREAD_ERROR = "1094";
+
+    static final String KILL_DENIED_ERROR = "1095";
+
+    private static final Duration KILL_TIMEOUT = Duration.ofSeconds(3);
 
     private final SqlConnection connection;
 
@@ -78,14 +86,69 @@ final class ServerSession implements AutoCloseable {
         return connection.login.user();
     }
 
-    /** The version that the server has sent in its handshake. */
-    String version() {
-        return connection.version;
+    /** By the version that the server has sent in its handshake. */
+    Flavor flavor() {
+        return Flavor.of(connection.version);
     }
 
     /** Whether the connection has TLS. */
     boolean hasTls() {
         return connection.login.tls() != null;
+    }
+
+    static ServerSession awaitLogin(CompletableFuture<ServerSession> login) throws ServerError, IOException {
+        try {
+            return login.get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof ServerError error) {
+                throw error;
+            }
+            Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            String message = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+            throw cause instanceof CancellationException ? new NotSent(message) : new IOException(message, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NotSent("this node is shutting down");
+        }
+    }
+
+    /**
+     * Kills connections in the given order, in one round trip.
+     *
+     * @throws ServerError if one cannot be killed, after the others have been
+     */
+    void kill(List<String> ids) throws ServerError, IOException {
+        ServerError failure = null;
+        for (var response : ids.stream().map(id -> send("kill " + id)).toList()) {
+            try {
+                await(response, KILL_TIMEOUT);
+            } catch (ServerError e) {
+                failure = e.code().equals(UNKNOWN_THREAD_ERROR) ? failure : e;
+            }
+        }
+        if (failure != null && failure.code().equals(KILL_DENIED_ERROR)) {
+            throw new ServerError(
+                    failure.code(),
+                    "cannot kill a connection: the admin user needs connection_admin and, on MySQL, system_user");
+        } else if (failure != null) {
+            throw failure;
+        }
+    }
+
+    static List<String> ids(List<Map<String, String>> processes) {
+        return processes.stream()
+                .map(row -> row.getOrDefault("id", row.getOrDefault("ID", "0")))
+                .toList();
+    }
+
+    static boolean completesWithin(CompletableFuture<?> response, Duration time) {
+        return response.handle((rows, failure) -> true)
+                .completeOnTimeout(false, time.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
+    }
+
+    static String quoted(String text) {
+        return text.replace("\\", "\\\\").replace("'", "''");
     }
 
     @Override

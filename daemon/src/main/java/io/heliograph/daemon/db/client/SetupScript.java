@@ -29,7 +29,7 @@ public final class SetupScript {
         /** As {@code 'user'@'host'}. */
         @Override
         public String toString() {
-            return "'" + MySqlAdmin.quoted(user) + "'@'" + MySqlAdmin.quoted(host) + "'";
+            return "'" + ServerSession.quoted(user) + "'@'" + ServerSession.quoted(host) + "'";
         }
     }
 
@@ -78,8 +78,8 @@ public final class SetupScript {
     /** Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes. */
     public void setReadOnly(ServerStatus replica) {
         local.add("set session sql_mode = if(@@global.%s = '%s', '', 'run this on the replica that it was printed for')"
-                .formatted(replica.isMariaDb() ? "server_id" : "server_uuid", MySqlAdmin.quoted(replica.id())));
-        set(replica.readOnlyVariable(), "1");
+                .formatted(replica.flavor().idVariable(), ServerSession.quoted(replica.id())));
+        set(replica.flavor().readOnlyVariable(), "1");
     }
 
     /**

@@ -1,14 +1,14 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.OptionFile;
+import io.heliograph.daemon.db.ServerAdvice;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.kv.ServerText;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The queries for a {@link ServerStatus}, and the conversion of their rows. A failed query fails the future like {@link SqlConnection#query}. */
@@ -77,18 +75,8 @@ final class StatusQueries {
 
     static final String TABLE_DENIED_ERROR = "1142";
     static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", TABLE_DENIED_ERROR);
-    /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
-    private static final String OLDEST_MARIADB = "10.10";
-
-    /** Versions before 8.0.26, which introduced {@code log_replica_updates} and {@code replica_net_timeout}. */
-    private static final Pattern OLD_MYSQL = Pattern.compile("[1-7]\\.|8\\.0\\.(1?\\d|2[0-5])\\b");
 
     private static final String SYNTAX_ERROR = "1064";
-
-    private static final List<String> FILTERS = Stream.of(
-                    "Do_DB", "Ignore_DB", "Do_Table", "Ignore_Table", "Wild_Do_Table", "Wild_Ignore_Table")
-            .map("Replicate_"::concat)
-            .toList();
 
     /** The columns of the replication status that become {@link ServerStatus#settings}, with their keys. */
     private static final Map<String, String> SOURCE_SETTINGS = Map.of(
@@ -138,50 +126,44 @@ final class StatusQueries {
         return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(role);
-            boolean isMariaDb = role.getOrDefault("version", "").contains("MariaDB");
+            Flavor flavor = Flavor.of(settings.getOrDefault("version", ""));
             boolean isGroup =
                     !settings.getOrDefault("group_replication_group_name", "").isEmpty();
-            String statement = isGroup ? MYSQL_GROUP : isMariaDb ? "show all slaves status" : "show replica status";
+            String statement = isGroup ? MYSQL_GROUP : flavor.showReplicaStatus();
             Long noSourceNanos = connection.noSourceNanos;
             if (noSourceNanos != null
                     && !isGroup
                     && isWritable(role)
                     && System.nanoTime() - noSourceNanos < maxAge.toNanos() / 10) {
-                return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), isMariaDb, false));
+                return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), flavor, false));
             }
             connection.sourcesQuery = statement;
             var response = early != null && statement.equals(expected) ? early : select(connection, statement);
             return response.handle((all, failure) -> {
                 if (failure != null) {
-                    throw explain(failure, settings, isGroup, isMariaDb);
+                    throw explain(failure, isGroup, flavor);
                 }
                 List<Map<String, String>> sources = all.stream()
-                        .filter(row -> !channel(row).equals(DatabaseProbe.TEST_CHANNEL))
+                        .filter(row -> !DatabaseProbe.TEST_CHANNEL.equals(row.get(flavor.column("Channel_Name"))))
                         .toList();
                 connection.noSourceNanos = sources.isEmpty() ? System.nanoTime() : null;
-                return mysqlServer(role, settings, sources, isMariaDb, isGroup);
+                return mysqlServer(role, settings, sources, flavor, isGroup);
             });
         });
     }
 
     /** Names the missing privilege or the old version if the server has rejected the query for its replication status. */
-    private static CompletionException explain(
-            Throwable failure, Map<String, String> settings, boolean isGroup, boolean isMariaDb) {
+    private static CompletionException explain(Throwable failure, boolean isGroup, Flavor flavor) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())) {
             cause = new ServerError(
-                    error.code(), "the user needs the privilege " + Privileges.forProbe(isMariaDb, isGroup));
+                    error.code(), "the user needs the privilege " + Privileges.forProbe(flavor, isGroup));
         } else if (cause instanceof ServerError error && error.code().equals(SYNTAX_ERROR)) {
-            cause = unsupportedVersion(settings)
+            cause = ServerAdvice.unsupportedVersion(flavor)
                     .map(text -> new ServerError(SYNTAX_ERROR, "it " + text))
                     .orElse(error);
         }
         return new CompletionException(cause);
-    }
-
-    /** The name of a source's replication channel; empty for the default channel. */
-    private static String channel(Map<String, String> source) {
-        return source.getOrDefault("Connection_name", "") + source.getOrDefault("Channel_Name", "");
     }
 
     /** Runs a query and limits the size of the result, which is stored, compared and sent to the other nodes. */
@@ -229,7 +211,7 @@ final class StatusQueries {
             Map<String, String> role,
             Map<String, String> settings,
             List<Map<String, String>> rows,
-            boolean isMariaDb,
+            Flavor flavor,
             boolean isGroup) {
         String uuid = role.getOrDefault("uuid", "");
         List<Source> sources = isGroup
@@ -237,7 +219,7 @@ final class StatusQueries {
                         .filter(row -> !uuid.equals(row.get("member_id")) && !"OFFLINE".equals(row.get("member_state")))
                         .map(StatusQueries::primary)
                         .toList()
-                : rows.stream().map(row -> mysqlSource(row, isMariaDb)).toList();
+                : rows.stream().map(row -> mysqlSource(row, flavor)).toList();
         rows.stream()
                 .limit(1)
                 .forEach(row -> SOURCE_SETTINGS.forEach((column, key) -> {
@@ -246,87 +228,40 @@ final class StatusQueries {
                     }
                 }));
         String log = role.getOrDefault("log", "0");
-        String position = role.getOrDefault("position", "").replace("\n", "");
+
         return new ServerStatus(
-                        isMariaDb ? role.getOrDefault("id", "") : uuid,
+                        role.getOrDefault(flavor.hasUniqueId() ? "uuid" : "id", ""),
                         role.getOrDefault("run", ""),
                         Integer.parseInt(log.substring(log.lastIndexOf('.') + 1)),
                         0,
-                        isMariaDb ? GtidSet.ofMariaDb(position) : GtidSet.parse(position),
-                        isMariaDb ? GtidSet.ofMariaDb(role.getOrDefault("history", "")) : GtidSet.NONE,
-                        received(rows),
+                        flavor.gtids(role.getOrDefault("position", "")),
+                        flavor.gtids(role.getOrDefault("history", "")),
+                        received(rows, flavor),
                         number(role, "replicas", -1),
                         // a member that has lost the group's majority cannot commit
                         isWritable(role) && !(isGroup && rows.isEmpty()),
                         sources,
                         isGroup
                                 ? List.of("belongs to Group Replication, which elects its own master")
-                                : replicationBlockers(settings, rows, isMariaDb),
-                        promotionBlockers(settings, rows),
+                                : ServerAdvice.replicationBlockers(flavor, settings, rows),
+                        ServerAdvice.promotionBlockers(settings, rows),
                         List.of(),
                         null,
                         settings)
                 .withFailoverWarnings();
     }
 
-    private static List<String> replicationBlockers(
-            Map<String, String> settings, List<Map<String, String>> sources, boolean isMariaDb) {
-        Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
-        List<String> found = new ArrayList<>();
-        if (sources.size() > 1 || !channel(row).isEmpty()) {
-            found.add("uses multi-source replication or a named channel");
-        }
-        boolean hasGtids = isMariaDb
-                ? sources.isEmpty() || !"No".equals(row.get("Using_Gtid"))
-                : "ON".equals(settings.get("gtid_mode")) && (sources.isEmpty() || "1".equals(row.get("Auto_Position")));
-        unsupportedVersion(settings).ifPresent(found::add);
-        if (!hasGtids) {
-            found.add("replicates without GTIDs");
-        }
-        return found;
-    }
-
-    private static Optional<String> unsupportedVersion(Map<String, String> settings) {
-        String version = settings.getOrDefault("version", "");
-        boolean isMariaDb = version.contains("MariaDB");
-        boolean isTooOld = isMariaDb
-                ? ServerStatus.isOlder(version, OLDEST_MARIADB)
-                : OLD_MYSQL.matcher(version).lookingAt();
-        return Optional.of("runs version " + version + ServerStatus.UNSUPPORTED
-                        + (isMariaDb ? OLDEST_MARIADB : "8.0.26") + " or newer")
-                .filter(unused -> isTooOld);
-    }
-
-    private static List<String> promotionBlockers(Map<String, String> settings, List<Map<String, String>> sources) {
-        Map<String, String> row = sources.isEmpty() ? Map.of() : sources.get(0);
-        List<String> found = new ArrayList<>();
-        List<String> off = OptionFile.missingForBinaryLog(settings);
-        if (!off.isEmpty()) {
-            found.add("does not write replicated transactions to a binary log (" + String.join(", ", off) + ")");
-        }
-        if (FILTERS.stream().anyMatch(filter -> !row.getOrDefault(filter, "").isEmpty())) {
-            found.add("has replication filters");
-        }
-        if (!row.getOrDefault("SQL_Delay", "0").equals("0")) {
-            found.add("is a delayed replica (SQL_Delay)");
-        }
-        if (!row.getOrDefault("Last_SQL_Error", "").isEmpty()) {
-            found.add("has an applier error: " + row.get("Last_SQL_Error"));
-        }
-        return found;
-    }
-
     /**
      * The receiver's position in its source's binary log. Empty while it is reconnecting, but not if the operator has stopped it. Also
      * empty with several sources, because progress could not be attributed to one of them.
      */
-    static String received(List<Map<String, String>> rows) {
+    static String received(List<Map<String, String>> rows, Flavor flavor) {
         Map<String, String> row = rows.size() == 1 ? rows.get(0) : Map.of();
-        String connection = row.getOrDefault("Slave_IO_Running", row.getOrDefault("Replica_IO_Running", ""));
+        String connection = row.getOrDefault(flavor.column("Replica_IO_Running"), "");
         return connection.equals("Connecting")
                 ? ""
-                : row.getOrDefault("Master_Log_File", row.getOrDefault("Source_Log_File", ""))
-                        + row.getOrDefault("Read_Master_Log_Pos", row.getOrDefault("Read_Source_Log_Pos", ""));
+                : row.getOrDefault(flavor.column("Source_Log_File"), "")
+                        + row.getOrDefault(flavor.column("Read_Source_Log_Pos"), "");
     }
 
     /** MariaDB 12 has more values than on and off. */
@@ -335,22 +270,18 @@ final class StatusQueries {
     }
 
     /** A replica whose applier is stopped without an error, for example during a backup, still counts as receiving. */
-    static Source mysqlSource(Map<String, String> row, boolean isMariaDb) {
-        String source = isMariaDb ? "Master_" : "Source_";
-        String replica = isMariaDb ? "Slave_" : "Replica_";
-        String receives = row.getOrDefault(replica + "IO_Running", "No");
-        boolean isApplying = "Yes".equals(row.get(replica + "SQL_Running"));
-        String retrieved = row.getOrDefault(isMariaDb ? "Gtid_IO_Pos" : "Retrieved_Gtid_Set", "")
-                .replaceAll("\\s", "");
+    static Source mysqlSource(Map<String, String> row, Flavor flavor) {
+        String receives = row.getOrDefault(flavor.column("Replica_IO_Running"), "No");
+        boolean isApplying = "Yes".equals(row.get(flavor.column("Replica_SQL_Running")));
         return new Source(
-                row.getOrDefault(source + (isMariaDb ? "Server_Id" : "UUID"), ""),
-                row.getOrDefault(source + "Host", ""),
-                number(row, source + "Port", 0),
+                row.getOrDefault(flavor.column("Source_UUID"), ""),
+                row.getOrDefault(flavor.column("Source_Host"), ""),
+                number(row, flavor.column("Source_Port"), 0),
                 receives.equals("Yes") && (isApplying || "0".equals(row.get("Last_SQL_Errno"))),
                 !receives.equals("No"),
                 isApplying,
-                lag(row.get("Seconds_Behind_" + (isMariaDb ? "Master" : "Source"))),
-                isMariaDb ? GtidSet.ofMariaDb(retrieved) : GtidSet.parse(retrieved),
+                lag(row.get(flavor.column("Seconds_Behind_Source"))),
+                flavor.gtids(row.getOrDefault(flavor.column("Retrieved_Gtid_Set"), "")),
                 receives.equals("Yes")
                         ? row.getOrDefault("Last_SQL_Error", "")
                         : row.getOrDefault("Last_IO_Error", ""));

@@ -1,4 +1,4 @@
-/** Connections to database servers: wire protocols, probes, and all SQL, including the differences between MariaDB and MySQL. */
+/** Connections to database servers: wire protocols, probes, preflight queries and operations. */
 @NullMarked
 package io.heliograph.daemon.db.client;
 

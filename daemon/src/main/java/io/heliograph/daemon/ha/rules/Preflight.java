@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -197,7 +198,7 @@ public final class Preflight {
         } else {
             candidatesFor(request.withCandidate(to)).get(to).ifPresent(this::checkReplica);
             statuses.forEach((other, its) -> {
-                if (ServerStatus.isOlder(its.version(), status(to).version())) {
+                if (Flavor.isOlder(its.version(), status(to).version())) {
                     block(
                             Kind.OLDER_VERSION,
                             other + " runs an older version than " + to + ", and may fail to replicate from it");

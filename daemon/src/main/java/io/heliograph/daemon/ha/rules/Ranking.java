@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Placement;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -72,7 +73,7 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
     boolean isTooNew(HostPort server) {
         return view.results()
                 .anyMatch(other -> other.isReachable()
-                        && ServerStatus.isOlder(
+                        && Flavor.isOlder(
                                 other.server().version(), status(server).version()));
     }
 

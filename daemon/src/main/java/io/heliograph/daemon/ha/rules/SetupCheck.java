@@ -4,6 +4,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.fsm.RegisteredCluster;
@@ -164,7 +165,7 @@ public final class SetupCheck {
                         || (source.fencingAcks() > 0
                                 && source.failoverWarnings().isEmpty())
                 ? List.of()
-                : source.masterAssignments(semiSync.requiredAcks(), semiSync.timeoutMillis());
+                : new RoleSettings(source).masterAssignments(semiSync.requiredAcks(), semiSync.timeoutMillis());
     }
 
     private List<String> missingOnReplica(HostPort server) {
@@ -176,12 +177,12 @@ public final class SetupCheck {
         if (ackReplicas.contains(server) && !status.isAcknowledging()) {
             settings.add(status.semiSyncVariable(false, "enabled") + " = 1");
         }
-        settings.addAll(status.replicaAssignments(Operation.Acks.UNCHANGED, true));
+        settings.addAll(new RoleSettings(status).replicaAssignments(Operation.Acks.UNCHANGED, true));
         if (status.needsTimeoutOptions()) {
-            settings.add(status.timeoutOptions());
+            settings.addAll(new RoleSettings(status).timeoutOptions());
         }
         if (!status.isReadOnlyForAll()) {
-            settings.add(status.readOnlyVariable() + " = 1");
+            settings.add(status.flavor().readOnlyVariable() + " = 1");
         }
         return settings;
     }

@@ -95,8 +95,8 @@ final class Switchover {
 
     private List<Action> awaitQuietMaster() {
         ServerStatus status = round.at(master).server();
-        if (!status.isMariaDb()) {
-            return List.of(); // super_read_only binds every user
+        if (!status.flavor().canBypassReadOnly()) {
+            return List.of();
         }
         if (attempt.demotedGtids == null) {
             attempt.demotedGtids = status.executed();

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.ha.runtime;
 
-import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
+import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
@@ -8,7 +8,9 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.net.HostPort;
 import java.util.Map;
@@ -48,7 +50,7 @@ public final class AdminConnections implements AutoCloseable {
             return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
         }
         MySqlAdmin admin = clusters.computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
-                .computeIfAbsent(server, unused -> new MySqlAdmin(server, open, true, () -> replication.apply(alias)));
+                .computeIfAbsent(server, unused -> new MySqlAdmin(server, open, () -> replication.apply(alias)));
         Outcome<ServerStatus> status = outcomeOf(admin::status);
         if (admin != connections(alias).get(server)) {
             admin.close(); // released meanwhile
@@ -86,11 +88,11 @@ public final class AdminConnections implements AutoCloseable {
         });
     }
 
-    private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlAdmin, MySqlAdmin.Request<T>> request) {
+    private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {
         if (probe == null) {
             return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
         }
-        try (MySqlAdmin admin = new MySqlAdmin(server, probe, false, () -> null)) {
+        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> null)) {
             return outcomeOf(request.apply(admin));
         }
     }

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.ha.runtime;
 
-import static io.heliograph.daemon.db.client.MySqlAdmin.Request.outcomeOf;
+import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.GtidSet;
@@ -9,8 +9,9 @@ import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.LoginCheck;
-import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.db.client.SetupScript;
 import io.heliograph.daemon.db.client.SetupScript.Account;
 import io.heliograph.daemon.group.GroupQuery;
@@ -384,7 +385,7 @@ public final class Doctor {
 
         /** Empty if the query fails, or the master has not responded before. */
         private <T> Optional<T> queryMaster(
-                PreflightServers connections, Function<MySqlAdmin, MySqlAdmin.Request<T>> request) {
+                PreflightServers connections, Function<MySqlInspector, ServerRequest<T>> request) {
             return connections.statuses().containsKey(master)
                     ? outcomeOf(request.apply(connections.get(master))).result()
                     : Optional.empty();
@@ -457,7 +458,7 @@ public final class Doctor {
                 } else if (isPromotable
                         && (isLossless || source.isSemiSyncMaster())
                         && !known.supportsSemiSync()
-                        && logins.stream().noneMatch(LoginCheck::isMariaDb)) {
+                        && logins.stream().allMatch(LoginCheck::needsSemiSyncPlugins)) {
                     script(server).installSemiSync(known);
                 }
                 if (status == null) {

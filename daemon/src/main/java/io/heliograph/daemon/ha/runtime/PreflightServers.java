@@ -2,7 +2,8 @@ package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.MySqlInspector;
+import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,18 +22,18 @@ final class PreflightServers implements AutoCloseable {
     /** A new connection needs several round trips to log in. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private final Map<HostPort, MySqlAdmin> connections = new HashMap<>();
+    private final Map<HostPort, MySqlInspector> connections = new HashMap<>();
     private final Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
 
     /** Probes the servers in parallel, and waits for them. */
-    PreflightServers(List<HostPort> servers, Function<HostPort, MySqlAdmin> connect, Executor threads) {
+    PreflightServers(List<HostPort> servers, Function<HostPort, MySqlInspector> connect, Executor threads) {
         Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> probes = new LinkedHashMap<>();
         for (HostPort server : servers) {
-            MySqlAdmin admin = connect.apply(server);
+            MySqlInspector admin = connect.apply(server);
             connections.put(server, admin);
             probes.put(
                     server,
-                    CompletableFuture.supplyAsync(() -> MySqlAdmin.Request.outcomeOf(admin::status), threads)
+                    CompletableFuture.supplyAsync(() -> ServerRequest.outcomeOf(admin::status), threads)
                             .completeOnTimeout(
                                     Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
                                     TIMEOUT.toMillis(),
@@ -41,7 +42,7 @@ final class PreflightServers implements AutoCloseable {
         probes.forEach((server, probe) -> outcomes.put(server, probe.join()));
     }
 
-    MySqlAdmin get(HostPort server) {
+    MySqlInspector get(HostPort server) {
         return Objects.requireNonNull(connections.get(server));
     }
 
@@ -61,6 +62,6 @@ final class PreflightServers implements AutoCloseable {
 
     @Override
     public void close() {
-        connections.values().forEach(MySqlAdmin::close);
+        connections.values().forEach(MySqlInspector::close);
     }
 }

@@ -8,7 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
-import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -95,8 +95,8 @@ public final class ReparentPlanner {
                 cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server), threads);
     }
 
-    private MySqlAdmin admin(RegisteredCluster cluster, HostPort server) {
-        return new MySqlAdmin(server, Objects.requireNonNull(probe), false, () -> replication.apply(cluster.alias()));
+    private MySqlInspector admin(RegisteredCluster cluster, HostPort server) {
+        return new MySqlInspector(server, Objects.requireNonNull(probe), () -> replication.apply(cluster.alias()));
     }
 
     /**

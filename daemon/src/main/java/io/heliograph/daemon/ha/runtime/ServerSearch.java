@@ -174,7 +174,10 @@ public final class ServerSearch {
             return all(candidates, this::probeWithSources).thenCompose(done -> {
                 // keeps their order, because the first name counts
                 List<HostPort> confirmed = candidates.stream()
-                        .filter(each -> isReplica(probeOnce(each).join().server(), server, !server.isMariaDb()))
+                        .filter(each -> isReplica(
+                                probeOnce(each).join().server(),
+                                server,
+                                server.flavor().hasUniqueId()))
                         .toList();
                 return all(confirmed, each -> follow(each, false));
             });

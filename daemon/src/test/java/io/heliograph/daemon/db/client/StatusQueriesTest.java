@@ -2,6 +2,7 @@ package io.heliograph.daemon.db.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.db.Flavor;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -9,6 +10,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StatusQueriesTest {
+
+    private static final Flavor MARIADB = Flavor.of("10.11.6-MariaDB");
+    private static final Flavor MYSQL = Flavor.of("8.4.2");
 
     @ParameterizedTest
     @CsvSource({"Yes,Yes,0,true", "Yes,No,0,true", "Yes,No,1062,false", "Connecting,Yes,0,false", "No,No,0,false"})
@@ -18,8 +22,8 @@ class StatusQueriesTest {
                 Map.of("Slave_IO_Running", connection, "Slave_SQL_Running", applier, "Last_SQL_Errno", error);
         Map<String, String> mysql =
                 Map.of("Replica_IO_Running", connection, "Replica_SQL_Running", applier, "Last_SQL_Errno", error);
-        assertThat(StatusQueries.mysqlSource(mariaDb, true).isReceiving()).isEqualTo(isReceiving);
-        assertThat(StatusQueries.mysqlSource(mysql, false).isReceiving()).isEqualTo(isReceiving);
+        assertThat(StatusQueries.mysqlSource(mariaDb, MARIADB).isReceiving()).isEqualTo(isReceiving);
+        assertThat(StatusQueries.mysqlSource(mysql, MYSQL).isReceiving()).isEqualTo(isReceiving);
     }
 
     @Test
@@ -28,8 +32,8 @@ class StatusQueriesTest {
                 Map.of("Slave_IO_Running", "No", "Master_Log_File", "log.7", "Read_Master_Log_Pos", "4");
         Map<String, String> lost =
                 Map.of("Replica_IO_Running", "Connecting", "Source_Log_File", "log.7", "Read_Source_Log_Pos", "4");
-        assertThat(StatusQueries.received(List.of(stopped))).isEqualTo("log.74");
-        assertThat(StatusQueries.received(List.of(lost))).isEmpty();
-        assertThat(StatusQueries.received(List.of(stopped, stopped))).isEmpty();
+        assertThat(StatusQueries.received(List.of(stopped), MARIADB)).isEqualTo("log.74");
+        assertThat(StatusQueries.received(List.of(lost), MYSQL)).isEmpty();
+        assertThat(StatusQueries.received(List.of(stopped, stopped), MARIADB)).isEmpty();
     }
 }

@@ -38,7 +38,7 @@ class AdminConnectionsTest {
     /** Ends every {@link #hold}. */
     private final CompletableFuture<Void> released = new CompletableFuture<>();
 
-    private final LogLines logLines = LogLines.of(MySqlAdmin.class.getName());
+    private final LogLines logLines = LogLines.of(MySqlAdmin.class.getPackageName());
     private FakeDatabase master;
     private FakeDatabase replica;
 

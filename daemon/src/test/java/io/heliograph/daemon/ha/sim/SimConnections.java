@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and {@code MySqlAdmin}. As with TCP, a
+ * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and {@code AdminSession}. As with TCP, a
  * statement that was sent during a partition can still arrive after its sender has timed out.
  */
 final class SimConnections {

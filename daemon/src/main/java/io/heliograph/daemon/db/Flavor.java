@@ -1,0 +1,185 @@
+package io.heliograph.daemon.db;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The differences between MariaDB and MySQL, and between their versions: behaviour, names, statements and privileges. Callers ask for one
+ * of these, never for the product. It does no I/O, and is in this package because the rules, which must not use {@code db.client}, depend on
+ * a server's behaviour.
+ *
+ * <p>The first query of a probe precedes the knowledge of the flavor, and uses conditional comments instead. The names of the semi-sync
+ * variables depend on the loaded plugin: see {@link ServerStatus#semiSyncVariable}.
+ *
+ * <p><b>Threads:</b> immutable.
+ */
+public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
+
+    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
+
+    /** As in {@code @@version}. */
+    final String fullVersion;
+
+    Flavor(String fullVersion) {
+        this.fullVersion = fullVersion;
+    }
+
+    /** @param version as in {@code @@version}, or another text of the server that names its product; anything else counts as MySQL */
+    public static Flavor of(String version) {
+        return version.contains("MariaDB") ? new MariaDbFlavor(version) : new MySqlFlavor(version);
+    }
+
+    // ---- version
+
+    /** {@code MariaDB} or {@code MySQL}; {@link #of} accepts it. */
+    public abstract String product();
+
+    /** Major and minor version, such as 10.11; empty if unknown. */
+    public String version() {
+        int[] numbers = numbers(fullVersion);
+        return numbers.length == 0 ? "" : numbers[0] + "." + numbers[1];
+    }
+
+    /** Compares major and minor versions. An unknown version is older than any other. */
+    public static boolean isOlder(String one, String other) {
+        return Arrays.compare(numbers(one), numbers(other)) < 0;
+    }
+
+    private static int[] numbers(String version) {
+        Matcher found = VERSION.matcher(version);
+        return found.lookingAt()
+                ? new int[] {Integer.parseInt(found.group(1)), Integer.parseInt(found.group(2))}
+                : new int[0];
+    }
+
+    /** The oldest version that can be reparented, if this one is older. */
+    public abstract Optional<String> requiredUpgrade();
+
+    // ---- behaviour
+
+    /** Whether privileged clients can write despite the {@link #readOnlyVariable}. */
+    public abstract boolean canBypassReadOnly();
+
+    /** Whether a replica discards its relay log when a thread starts after both were stopped. */
+    public abstract boolean discardsRelayLogOnStart();
+
+    /** Whether the heartbeat period and the retry interval can be changed while the applier runs. */
+    public abstract boolean changesOptionsWhileApplying();
+
+    /** Whether stopping the applier waits a minute for the rest of a partial transaction (MySQL manual, "STOP REPLICA Statement"). */
+    public abstract boolean waitsForPartialTransaction();
+
+    /** Whether a transaction counts as executed while its commit still waits for a semi-sync ACK. */
+    public abstract boolean executesBeforeAck();
+
+    /** Whether a killed client keeps its thread for as long as its commit waits for a semi-sync ACK. */
+    public abstract boolean keepsKilledCommits();
+
+    /** Whether {@link ServerStatus#id} is unique beyond one replication topology. */
+    public abstract boolean hasUniqueId();
+
+    /** Whether semi-sync needs plugins that are not loaded by default. */
+    public abstract boolean needsSemiSyncPlugins();
+
+    // ---- names
+
+    /** {@code master} or {@code source}, as in the options and status columns of replication. */
+    abstract String sourceKeyword();
+
+    /** {@code slave} or {@code replica}, as in the statements and status columns of replication. */
+    abstract String replicaKeyword();
+
+    /** The variable that stops as many writers as this flavor can. */
+    public abstract String readOnlyVariable();
+
+    /** The variable that holds {@link ServerStatus#id}. */
+    public abstract String idVariable();
+
+    public String netTimeoutVariable() {
+        return replicaKeyword() + "_net_timeout";
+    }
+
+    /** The name of an option of {@link #changeSource}: {@code master_host} or {@code source_host} for {@code host}. */
+    public String sourceOption(String name) {
+        return sourceKeyword() + "_" + name;
+    }
+
+    /** The lines of an option file that make a restart safe for semi-sync, beyond its variables. */
+    abstract List<String> semiSyncRecoveryOptions();
+
+    // ---- replication status
+
+    /** Returns one row for each replication channel. */
+    public abstract String showReplicaStatus();
+
+    /** The name of a column of {@link #showReplicaStatus}, given as in MySQL: {@code Source_Host}, {@code Replica_IO_Running}. */
+    public abstract String column(String mySqlName);
+
+    /** Parses GTIDs as the server prints them. */
+    public abstract GtidSet gtids(String text);
+
+    /**
+     * Whether the server has GTIDs, and finds its position in a source by them.
+     *
+     * @param source its row of {@link #showReplicaStatus}; empty for none
+     */
+    public abstract boolean usesGtids(Map<String, String> settings, Map<String, String> source);
+
+    // ---- statements
+
+    /** Returns the current binary log, and its filters. */
+    public abstract String showBinaryLogStatus();
+
+    /** The clause of {@code ALTER EVENT} that disables an event as replication does. */
+    public abstract String disableOnReplica();
+
+    /**
+     * A statement such as {@code stop replica io_thread}.
+     *
+     * @param verb {@code start}, {@code stop} or {@code reset}
+     * @param argument a thread, {@code all}, or empty
+     * @param channel empty for the default channel
+     */
+    public abstract String replication(String verb, String argument, String channel);
+
+    /**
+     * The statement that sets these options, and leaves the others as they are.
+     *
+     * @param channel empty for the default channel
+     */
+    public abstract String changeSource(List<String> options, String channel);
+
+    /** The options with which a receiver tries to connect every second. */
+    public abstract List<String> retryOptions();
+
+    /** The options with which a server that has had no source continues after its own transactions. */
+    public abstract List<String> firstSourceOptions();
+
+    /** Like {@link #firstSourceOptions}, for a temporary channel of a master, whose state they do not change. */
+    public abstract List<String> testChannelOptions();
+
+    /** The options that a receiver needs to log in, besides its user and password. */
+    public abstract List<String> loginOptions(boolean hasTls);
+
+    // ---- privileges: a global one is named as "show grants" prints it; any other includes its object
+
+    /** What a probe needs for {@link #showReplicaStatus}. */
+    public abstract String probePrivilege();
+
+    /** Lets the admin user see the replication accounts, and which clients {@link #canBypassReadOnly}. */
+    public abstract String accountsPrivilege();
+
+    /**
+     * The global privileges of the admin user.
+     *
+     * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
+     */
+    public abstract List<String> adminPrivileges(boolean isFailover, boolean runsEvents);
+
+    /** Whether {@code show grants} includes the privileges of the active roles without a {@code using} clause. */
+    public abstract boolean showsGrantsOfRoles();
+}

@@ -1,0 +1,198 @@
+package io.heliograph.daemon.db;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** MariaDB. */
+final class MariaDbFlavor extends Flavor {
+
+    /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
+    private static final String OLDEST = "10.10";
+
+    private static final List<String> ADMIN = List.of(
+            "SLAVE MONITOR",
+            "REPLICATION SLAVE ADMIN",
+            "REPLICATION MASTER ADMIN",
+            "READ_ONLY ADMIN",
+            "CONNECTION ADMIN",
+            "PROCESS",
+            "RELOAD");
+
+    MariaDbFlavor(String fullVersion) {
+        super(fullVersion);
+    }
+
+    @Override
+    public String product() {
+        return "MariaDB";
+    }
+
+    @Override
+    public Optional<String> requiredUpgrade() {
+        return Optional.of(OLDEST).filter(oldest -> isOlder(fullVersion, oldest));
+    }
+
+    @Override
+    public boolean canBypassReadOnly() {
+        return true;
+    }
+
+    @Override
+    public boolean discardsRelayLogOnStart() {
+        return true;
+    }
+
+    @Override
+    public boolean changesOptionsWhileApplying() {
+        return false;
+    }
+
+    @Override
+    public boolean waitsForPartialTransaction() {
+        return false;
+    }
+
+    @Override
+    public boolean executesBeforeAck() {
+        return true;
+    }
+
+    @Override
+    public boolean keepsKilledCommits() {
+        return false;
+    }
+
+    @Override
+    public boolean hasUniqueId() {
+        return false;
+    }
+
+    @Override
+    public boolean needsSemiSyncPlugins() {
+        return false;
+    }
+
+    @Override
+    String sourceKeyword() {
+        return "master";
+    }
+
+    @Override
+    String replicaKeyword() {
+        return "slave";
+    }
+
+    @Override
+    public String readOnlyVariable() {
+        return "read_only";
+    }
+
+    @Override
+    public String idVariable() {
+        return "server_id";
+    }
+
+    @Override
+    List<String> semiSyncRecoveryOptions() {
+        // every version accepts it; it has an effect since 10.11.9 and 11.4.3
+        return List.of("init_rpl_role = SLAVE");
+    }
+
+    @Override
+    public String showReplicaStatus() {
+        return "show all slaves status";
+    }
+
+    @Override
+    public String column(String mySqlName) {
+        return switch (mySqlName) {
+            case "Channel_Name" -> "Connection_name";
+            case "Source_UUID" -> "Master_Server_Id";
+            case "Retrieved_Gtid_Set" -> "Gtid_IO_Pos";
+            default -> mySqlName.replace("Source", "Master").replace("Replica_", "Slave_");
+        };
+    }
+
+    @Override
+    public GtidSet gtids(String text) {
+        return GtidSet.ofMariaDb(text);
+    }
+
+    @Override
+    public boolean usesGtids(Map<String, String> settings, Map<String, String> source) {
+        return !"No".equals(source.get("Using_Gtid"));
+    }
+
+    @Override
+    public String showBinaryLogStatus() {
+        return "show master status";
+    }
+
+    @Override
+    public String disableOnReplica() {
+        return "disable on slave";
+    }
+
+    @Override
+    public String replication(String verb, String argument, String channel) {
+        return (verb + " slave" + named(channel) + " " + argument).strip();
+    }
+
+    @Override
+    public String changeSource(List<String> options, String channel) {
+        return "change master" + named(channel) + " to " + String.join(", ", options);
+    }
+
+    @Override
+    public List<String> retryOptions() {
+        return List.of("master_connect_retry = 1"); // there is no option for their number before 12.0
+    }
+
+    @Override
+    public List<String> firstSourceOptions() {
+        return List.of("master_use_gtid = slave_pos", "master_demote_to_slave = 1");
+    }
+
+    @Override
+    public List<String> testChannelOptions() {
+        return List.of("master_use_gtid = current_pos");
+    }
+
+    @Override
+    public List<String> loginOptions(boolean hasTls) {
+        return hasTls ? List.of("master_ssl = 1", "master_ssl_verify_server_cert = 0") : List.of();
+    }
+
+    @Override
+    public String probePrivilege() {
+        return "slave monitor";
+    }
+
+    @Override
+    public String accountsPrivilege() {
+        return "select on mysql.*";
+    }
+
+    @Override
+    public List<String> adminPrivileges(boolean isFailover, boolean runsEvents) {
+        List<String> needed = new ArrayList<>(ADMIN);
+        if (!isFailover) {
+            needed.add("BINLOG MONITOR");
+        }
+        if (runsEvents) {
+            needed.addAll(List.of("EVENT", "SET USER"));
+        }
+        return needed;
+    }
+
+    @Override
+    public boolean showsGrantsOfRoles() {
+        return true;
+    }
+
+    private static String named(String channel) {
+        return channel.isEmpty() ? "" : " '" + channel + "'";
+    }
+}

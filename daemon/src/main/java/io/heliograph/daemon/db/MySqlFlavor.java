@@ -1,0 +1,201 @@
+package io.heliograph.daemon.db;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** MySQL, and servers that are derived from it, such as Percona Server. */
+final class MySqlFlavor extends Flavor {
+
+    /** Versions before 8.0.26, which introduced {@code log_replica_updates} and {@code replica_net_timeout}. */
+    private static final Pattern TOO_OLD = Pattern.compile("[1-7]\\.|8\\.0\\.(1?\\d|2[0-5])\\b");
+
+    /** The version that introduced {@code SET_ANY_DEFINER}, {@code DISABLE ON REPLICA} and {@code SHOW BINARY LOG STATUS}. */
+    private static final String NEW_SYNTAX = "8.2";
+
+    /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default. */
+    private static final int RETRY_COUNT = 30 * 86_400;
+
+    private static final List<String> ADMIN = List.of(
+            "REPLICATION CLIENT",
+            "REPLICATION_SLAVE_ADMIN",
+            "SYSTEM_VARIABLES_ADMIN",
+            "CONNECTION_ADMIN",
+            "PROCESS",
+            "RELOAD");
+
+    MySqlFlavor(String fullVersion) {
+        super(fullVersion);
+    }
+
+    @Override
+    public String product() {
+        return "MySQL";
+    }
+
+    @Override
+    public Optional<String> requiredUpgrade() {
+        return Optional.of("8.0.26")
+                .filter(unused -> TOO_OLD.matcher(fullVersion).lookingAt());
+    }
+
+    @Override
+    public boolean canBypassReadOnly() {
+        return false;
+    }
+
+    @Override
+    public boolean discardsRelayLogOnStart() {
+        return false;
+    }
+
+    @Override
+    public boolean changesOptionsWhileApplying() {
+        return true;
+    }
+
+    @Override
+    public boolean waitsForPartialTransaction() {
+        return true;
+    }
+
+    @Override
+    public boolean executesBeforeAck() {
+        return false;
+    }
+
+    @Override
+    public boolean keepsKilledCommits() {
+        return true;
+    }
+
+    @Override
+    public boolean hasUniqueId() {
+        return true;
+    }
+
+    @Override
+    public boolean needsSemiSyncPlugins() {
+        return true;
+    }
+
+    @Override
+    String sourceKeyword() {
+        return "source";
+    }
+
+    @Override
+    String replicaKeyword() {
+        return "replica";
+    }
+
+    @Override
+    public String readOnlyVariable() {
+        return "super_read_only";
+    }
+
+    @Override
+    public String idVariable() {
+        return "server_uuid";
+    }
+
+    @Override
+    List<String> semiSyncRecoveryOptions() {
+        return List.of();
+    }
+
+    @Override
+    public String showReplicaStatus() {
+        return "show replica status";
+    }
+
+    @Override
+    public String column(String mySqlName) {
+        return mySqlName;
+    }
+
+    @Override
+    public GtidSet gtids(String text) {
+        return GtidSet.parse(text.replaceAll("\\s", ""));
+    }
+
+    @Override
+    public boolean usesGtids(Map<String, String> settings, Map<String, String> source) {
+        return "ON".equals(settings.get("gtid_mode")) && (source.isEmpty() || "1".equals(source.get("Auto_Position")));
+    }
+
+    @Override
+    public String showBinaryLogStatus() {
+        return isOlder(fullVersion, NEW_SYNTAX) ? "show master status" : "show binary log status";
+    }
+
+    @Override
+    public String disableOnReplica() {
+        return isOlder(fullVersion, NEW_SYNTAX) ? "disable on slave" : "disable on replica";
+    }
+
+    @Override
+    public String replication(String verb, String argument, String channel) {
+        return (verb + " replica " + argument).strip() + named(channel);
+    }
+
+    @Override
+    public String changeSource(List<String> options, String channel) {
+        return "change replication source to " + String.join(", ", options) + named(channel);
+    }
+
+    @Override
+    public List<String> retryOptions() {
+        return List.of("source_connect_retry = 1", "source_retry_count = " + RETRY_COUNT);
+    }
+
+    @Override
+    public List<String> firstSourceOptions() {
+        return List.of("source_auto_position = 1");
+    }
+
+    @Override
+    public List<String> testChannelOptions() {
+        return firstSourceOptions();
+    }
+
+    @Override
+    public List<String> loginOptions(boolean hasTls) {
+        return List.of(hasTls ? "source_ssl = 1" : "get_source_public_key = 1");
+    }
+
+    @Override
+    public String probePrivilege() {
+        return "replication client";
+    }
+
+    @Override
+    public String accountsPrivilege() {
+        return "select (user, host, repl_slave_priv) on mysql.user";
+    }
+
+    @Override
+    public List<String> adminPrivileges(boolean isFailover, boolean runsEvents) {
+        List<String> needed = new ArrayList<>(ADMIN);
+        if (!isFailover) {
+            // kills an applier, and clients that have it. Without it, a failover is slower at worst
+            needed.add("SYSTEM_USER");
+        }
+        if (runsEvents) {
+            needed.addAll(List.of(
+                    "EVENT", isOlder(fullVersion, NEW_SYNTAX) ? "SET_USER_ID" : "SET_ANY_DEFINER", "SYSTEM_USER"));
+        }
+        return needed.stream().distinct().toList();
+    }
+
+    @Override
+    public boolean showsGrantsOfRoles() {
+        return false;
+    }
+
+    private static String named(String channel) {
+        return channel.isEmpty() ? "" : " for channel '" + channel + "'";
+    }
+}

@@ -1,0 +1,282 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.kv.ServerText;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The admin user's connection to one MySQL or MariaDB server, and its lock. Logs each statement that changes the server.
+ *
+ * <p><b>Lock:</b> only the connection that holds the user-level lock {@value #LOCK} changes the server. A new leader kills the previous
+ * leader's connection to take the lock.
+ *
+ * <p><b>Threads:</b> one at a time; any thread may call {@link #last} and {@link #close}.
+ */
+final class AdminSession implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(AdminSession.class);
+    static final String LOCK = "heliograph";
+
+    static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+    /** For statements that can wait for locks or for replication threads. */
+    static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
+
+    /**
+     * The server's defaults must not apply: without autocommit, a query begins a transaction in which {@code read_only} cannot be set;
+     * {@code sql_mode} changes the syntax; and a statement would wait for a lock for up to a year after this node has stopped waiting.
+     */
+    static final String SESSION_SETTINGS = "set session autocommit = 1, sql_mode = '', lock_wait_timeout = 10";
+
+    private final HostPort address;
+
+    private final DatabaseProbe probe;
+
+    private final boolean isLocking;
+
+    private volatile @Nullable ServerSession session;
+
+    private volatile boolean isClosed;
+
+    private volatile ServerStatus last = ServerStatus.UNKNOWN;
+
+    /** The running or last operation. */
+    private @Nullable Operation<?> operation;
+
+    /** Whether that operation is still wanted. Checked before each statement, because the previous one can have taken long. */
+    private BooleanSupplier guard = () -> true;
+
+    /** The statements of that operation with their outcomes, so that its retries do not repeat them in the log. */
+    private final Set<String> logged = new HashSet<>();
+
+    /** @param isLocking whether to take the lock; false for a connection that does not change the server's role */
+    AdminSession(HostPort address, DatabaseProbe probe, boolean isLocking) {
+        this.address = address;
+        this.probe = probe;
+        this.isLocking = isLocking;
+    }
+
+    HostPort address() {
+        return address;
+    }
+
+    /** Of the {@link #last} status. */
+    Flavor flavor() {
+        return last.flavor();
+    }
+
+    // ---- connection
+
+    List<Map<String, String>> run(String sql) throws ServerError, IOException {
+        return session().run(sql, TIMEOUT);
+    }
+
+    /** A locking connection is never replaced here: another leader may have changed the server since the last {@link #status}. */
+    ServerSession session() throws ServerError, IOException {
+        ServerSession open = session;
+        if (open != null && open.isOpen()) {
+            return open;
+        }
+        if (isLocking) {
+            throw new NotSent("the connection that held the lock is closed");
+        }
+        return reconnect();
+    }
+
+    private ServerSession reconnect() throws ServerError, IOException {
+        ServerSession open = connect();
+        session = open;
+        if (isClosed) {
+            open.close();
+            throw new NotSent("the connection is closed");
+        }
+        if (isLocking) {
+            lock(open);
+        }
+        return open;
+    }
+
+    /** Opens another connection, which the caller must close. */
+    ServerSession connect() throws ServerError, IOException {
+        ServerSession open = ServerSession.awaitLogin(probe.openSession(address, true));
+        open.post(SESSION_SETTINGS);
+        return open;
+    }
+
+    private void lock(ServerSession open) throws ServerError, IOException {
+        if (!tryLock(open, 0)) {
+            String owner = open.run("select is_used_lock('" + LOCK + "') as owner", TIMEOUT)
+                    .get(0)
+                    .get("owner");
+            if (owner != null) {
+                open.kill(List.of(owner));
+                LOG.info("{}: killed the previous leader's connection to take its lock", address);
+            }
+            if (!tryLock(open, 2)) {
+                throw new ServerError("", "another node holds the reparent lock");
+            }
+        }
+    }
+
+    private static boolean tryLock(ServerSession open, int seconds) throws ServerError, IOException {
+        return "1"
+                .equals(open.run("select get_lock('" + LOCK + "', " + seconds + ") as done", TIMEOUT)
+                        .get(0)
+                        .get("done"));
+    }
+
+    void disconnect() {
+        ServerSession open = session;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /** Closes the connection for good, and so ends a running operation. Does not block. */
+    @Override
+    public void close() {
+        isClosed = true;
+        disconnect();
+    }
+
+    // ---- queries
+
+    /**
+     * Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure.
+     *
+     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken the lock, and the
+     *     caller must confirm its leadership before it takes the lock back
+     */
+    ServerStatus status() throws ServerError, IOException {
+        try {
+            if (session == null) {
+                reconnect();
+            }
+            return refresh();
+        } catch (IOException | ServerError | RuntimeException e) {
+            disconnect();
+            session = null;
+            throw e;
+        }
+    }
+
+    ServerStatus refresh() throws ServerError, IOException {
+        last = session().status(TIMEOUT);
+        return last;
+    }
+
+    /** The result of the last successful probe. */
+    ServerStatus last() {
+        return last;
+    }
+
+    /**
+     * The privileges that this node's user lacks. Relies on the last {@link #status}.
+     *
+     * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
+     */
+    MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
+        List<String> needed = flavor().adminPrivileges(isFailover, Privileges.runsEvents(session()));
+        List<String> missing = Privileges.missing(session(), needed);
+        if (missing.isEmpty()) {
+            return MissingPrivileges.NONE;
+        }
+        String user = ServerText.name(run("select current_user() as me").get(0).getOrDefault("me", ""));
+        return new MissingPrivileges(missing, "'" + user.replace("@", "'@'") + "'");
+    }
+
+    // ---- changes
+
+    /** Begins an operation, whose statements are sent only while it is wanted. */
+    void begin(Operation<?> next, BooleanSupplier isWanted) throws ServerError, IOException {
+        if (!next.equals(operation)) {
+            logged.clear();
+        }
+        operation = next;
+        guard = isWanted;
+        checkGuard();
+        session();
+    }
+
+    /** Lets the running operation finish, even if it is no longer wanted. */
+    void ignoreGuard() {
+        guard = () -> true;
+    }
+
+    void checkGuard() throws NotSent {
+        if (!guard.getAsBoolean()) {
+            throw new NotSent("the operation has been superseded");
+        }
+    }
+
+    void change(String sql) throws ServerError, IOException {
+        checkGuard();
+        ServerSession open = session();
+        long begin = System.nanoTime();
+        finish(open, sql, open.send(sql), begin, STATEMENT_TIMEOUT);
+    }
+
+    /** Waits for a statement that was sent at {@code begin}, and logs it. */
+    void finish(ServerSession open, String sql, CompletableFuture<?> response, long begin, Duration timeout)
+            throws ServerError, IOException {
+        String outcome = "done";
+        try {
+            open.await(response, timeout);
+        } catch (ServerError | IOException e) {
+            outcome = String.valueOf(e.getMessage());
+            throw e;
+        } finally {
+            if (logged.add(sql + outcome)) {
+                LOG.info(
+                        "{}: {}: {} after {} ms",
+                        address,
+                        sql.replaceAll("_password *= *'(?:[^']|'')*'", "_password='…'"),
+                        outcome,
+                        (System.nanoTime() - begin) / 1_000_000);
+            }
+        }
+    }
+
+    void set(String variable, String value) throws ServerError, IOException {
+        set(List.of(variable + " = " + value));
+    }
+
+    /** One statement, which assigns in the given order. */
+    void set(List<String> assignments) throws ServerError, IOException {
+        if (!assignments.isEmpty()) {
+            change("set global " + String.join(", global ", assignments));
+        }
+    }
+
+    /**
+     * Writes a no-op transaction to the binary log.
+     *
+     * @return the executed GTID set afterwards, which a healthy replica soon contains
+     */
+    GtidSet writeNoOp() throws ServerError, IOException {
+        ServerSession other = connect();
+        try (other) {
+            other.run("flush user_resources", TIMEOUT);
+        } catch (IOException e) {
+            throw new ServerError(
+                    "",
+                    "commits are blocked: the disk may be full, or a backup may hold a lock (" + e.getMessage() + ")");
+        }
+        return refresh().executed();
+    }
+}

@@ -1,0 +1,191 @@
+package io.heliograph.daemon.db.client;
+
+import static io.heliograph.daemon.db.client.ServerSession.quoted;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.kv.ServerText;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The queries and tests of the preflight checks and of {@code heliograph doctor}, on one MySQL or MariaDB server. It uses the admin login,
+ * takes no lock, and changes no role. The other methods rely on the last {@link #status}.
+ *
+ * <p><b>Threads:</b> methods are synchronized and block, except {@link #last} and {@link #close}.
+ */
+public final class MySqlInspector implements AutoCloseable {
+
+    private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
+
+    private final AdminSession admin;
+    private final Supplier<@Nullable ReplicationLogin> replication;
+
+    /** @param replication supplies the replication user, or null if this node has none */
+    public MySqlInspector(HostPort address, DatabaseProbe probe, Supplier<@Nullable ReplicationLogin> replication) {
+        this.admin = new AdminSession(address, probe, false);
+        this.replication = replication;
+    }
+
+    /** Queries the server's status, after connecting if necessary. */
+    public synchronized ServerStatus status() throws ServerError, IOException {
+        return admin.status();
+    }
+
+    /** The result of the last successful {@link #status}. */
+    public ServerStatus last() {
+        return admin.last();
+    }
+
+    /**
+     * The privileges that this node's user lacks.
+     *
+     * @param isFailover true for a failover, which skips the preflight tests and does not need their privilege
+     */
+    public synchronized MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
+        return admin.missingPrivileges(isFailover);
+    }
+
+    /** Whether an event is scheduled. */
+    public synchronized boolean runsEvents() throws ServerError, IOException {
+        return Privileges.runsEvents(admin.session());
+    }
+
+    /** The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables every event. */
+    public synchronized Set<String> disabledEvents() throws ServerError, IOException {
+        return admin
+                .run("select concat(event_schema, '.', event_name) as name from information_schema.events"
+                        + " where status = 'DISABLED'")
+                .stream()
+                .map(row -> row.getOrDefault("name", ""))
+                .collect(Collectors.toSet());
+    }
+
+    /** Whether a power failure can remove commits from its binary log. */
+    public synchronized boolean defersBinlogSync() throws ServerError, IOException {
+        return !admin.run("select 1 from dual where @@global.sync_binlog <> 1").isEmpty();
+    }
+
+    /** The IP addresses or host names from which its replicas are connected. */
+    public synchronized List<String> replicaHosts() throws ServerError, IOException {
+        return admin.run(DatabaseProbe.MYSQL_REPLICA_HOSTS + " limit 100").stream()
+                .map(row -> row.getOrDefault("client", ""))
+                .toList();
+    }
+
+    /** Whether a replica is connected as this user. */
+    public synchronized boolean hasReplicaWithUser(String user) throws ServerError, IOException {
+        return !admin.run("select id from information_schema.processlist where command like 'Binlog Dump%' and user = '"
+                        + quoted(user) + "' limit 1")
+                .isEmpty();
+    }
+
+    /**
+     * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its password.
+     *
+     * @param names the client's IP address and host name
+     * @throws ServerError if this node's user may not list the accounts
+     */
+    public synchronized boolean hasReplicationAccount(String user, List<String> names) throws ServerError, IOException {
+        // a host is a pattern, or a network with a netmask or a prefix length (MySQL manual, "Specifying Account
+        // Names")
+        String matches = names.stream()
+                .map(name ->
+                        ("? like host or host like '%/%' and inet_aton(substring_index(host, '/', 1)) = inet_aton(?)"
+                                        + " & if(host like '%/%.%', inet_aton(substring_index(host, '/', -1)),"
+                                        + " ~0 << (32 - substring_index(host, '/', -1)))")
+                                .replace("?", "'" + quoted(name) + "'"))
+                .collect(Collectors.joining(" or "));
+        return admin
+                .run("select repl_slave_priv as granted from mysql.user where user = '" + quoted(user) + "' and ("
+                        + matches + ")")
+                .stream()
+                .anyMatch(row -> "Y".equals(row.get("granted")));
+    }
+
+    /** Why the master's scheduled events would not run here; empty if they would. On MariaDB, enabling the scheduler needs SUPER. */
+    public synchronized String eventBlocker(MySqlInspector master) throws ServerError, IOException {
+        return master.runsEvents()
+                        && !"ON"
+                                .equals(admin.run("select @@global.event_scheduler as scheduler")
+                                        .get(0)
+                                        .get("scheduler"))
+                ? admin.address()
+                        + " would not run scheduled events: set event_scheduler = on, in its configuration file, too"
+                : "";
+    }
+
+    /** The values of {@code binlog_do_db} and {@code binlog_ignore_db}; empty if the binary log is not filtered. */
+    public synchronized String binlogFilter() throws ServerError, IOException {
+        return admin.run(admin.flavor().showBinaryLogStatus()).stream()
+                .flatMap(row ->
+                        Stream.of("Binlog_Do_DB", "Binlog_Ignore_DB").map(column -> row.getOrDefault(column, "")))
+                .flatMap(Pattern.compile(",")::splitAsStream)
+                .filter(database -> !database.isEmpty())
+                .map(ServerText::name)
+                .collect(Collectors.joining(","));
+    }
+
+    /**
+     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. The server samples its process list for 1.2
+     * s, because heartbeat tools connect only briefly. Replicas, and connections that have been idle for five minutes, are ignored. Finds
+     * none unless this node's user may read the privilege tables.
+     */
+    public synchronized List<String> privilegedClients() throws ServerError, IOException {
+        if (!admin.flavor().canBypassReadOnly()) {
+            return List.of();
+        }
+        admin.run("begin not atomic declare finish datetime(3) default sysdate(3) + interval 1200000 microsecond;"
+                + " set @found = '', @users = (select group_concat(distinct substring_index(substr(grantee, 2), '''@', 1))"
+                + " from information_schema.user_privileges where replace(privilege_type, '_', ' ') = 'READ ONLY ADMIN');"
+                + " while @users <> '' and sysdate(3) < finish do"
+                + " set @found = concat_ws('|', @found, (select group_concat(user, '@', host, ' (connection ', id, ')'"
+                + " separator '|') from information_schema.processlist"
+                + " where find_in_set(user, @users) and user <> substring_index(user(), '@', 1)"
+                + " and not (command = 'Sleep' and time > 300) and command <> 'Binlog Dump'"
+                + " and locate(concat('(connection ', id, ')'), @found) = 0));"
+                + " do sleep(0.002); end while; end");
+        return Stream.of(admin.run("select @found as clients")
+                        .get(0)
+                        .getOrDefault("clients", "")
+                        .split("\\|"))
+                .map(PRIVILEGED_CLIENT::matcher)
+                .filter(Matcher::matches)
+                .map(client -> ServerText.name(client.group(1)) + client.group(2))
+                .toList();
+    }
+
+    /**
+     * Tests whether this server could replicate from another one: address, login, TLS and privileges. Uses a temporary replication channel
+     * that applies nothing, and leaves the existing channel alone.
+     *
+     * @return the error; empty on success
+     */
+    public synchronized String testReplicationFrom(HostPort source) throws ServerError, IOException {
+        return new TestChannel(admin).test(source, replication.get());
+    }
+
+    /**
+     * Writes a no-op transaction to the binary log.
+     *
+     * @return the executed GTID set afterwards, which a healthy replica soon contains
+     */
+    public synchronized GtidSet writeNoOp() throws ServerError, IOException {
+        return admin.writeNoOp();
+    }
+
+    /** Closes the connection for good. Does not block. */
+    @Override
+    public void close() {
+        admin.close();
+    }
+}

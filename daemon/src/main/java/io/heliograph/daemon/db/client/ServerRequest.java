@@ -1,0 +1,25 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.Outcome;
+import java.io.IOException;
+
+/** A request to a server, which can fail. */
+@FunctionalInterface
+public interface ServerRequest<T> {
+    T send() throws ServerError, IOException;
+
+    /** Sends the request, and returns a failure as a value. */
+    static <T> Outcome<T> outcomeOf(ServerRequest<T> request) {
+        try {
+            return Outcome.ok(request.send());
+        } catch (NotSent e) {
+            return Outcome.failed(Outcome.State.NOT_SENT, String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            return Outcome.failed(Outcome.State.UNREACHABLE, String.valueOf(e.getMessage()));
+        } catch (ServerError e) {
+            return Outcome.failed(Outcome.State.ERROR, String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            return Outcome.failed(Outcome.State.ERROR, ServerError.describeInvalid(e));
+        }
+    }
+}

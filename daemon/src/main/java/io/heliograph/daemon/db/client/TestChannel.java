@@ -1,0 +1,102 @@
+package io.heliograph.daemon.db.client;
+
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A temporary replication channel that applies nothing, with which a master tests whether it could replicate from another server. Not thread-safe. */
+final class TestChannel {
+
+    /** How long the test channel may take to connect. */
+    private static final Duration TEST_CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
+    private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
+
+    private static final String NAME = DatabaseProbe.TEST_CHANNEL;
+    private static final String LOCK = AdminSession.LOCK + " rehearsal";
+
+    private final AdminSession admin;
+
+    TestChannel(AdminSession admin) {
+        this.admin = admin;
+    }
+
+    /** Returns the error; empty on success. */
+    String test(HostPort source, @Nullable ReplicationLogin login) throws ServerError, IOException {
+        admin.run("select get_lock('" + LOCK + "', 5) as done");
+        try {
+            drop();
+            Map<String, String> status = connect(SourceOptions.of(admin, source, login));
+            return isReceiving(status)
+                    ? ""
+                    : admin.address() + " cannot replicate from " + source + ": "
+                            + status.getOrDefault("Last_IO_Error", "no connection in time");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new NotSent("this node is shutting down");
+        } finally {
+            drop();
+            admin.run("select release_lock('" + LOCK + "') as done");
+        }
+    }
+
+    /** Starts the receiver, and returns the channel's status once it is conclusive, or the time is up. */
+    private Map<String, String> connect(List<String> sourceOptions)
+            throws ServerError, IOException, InterruptedException {
+        Flavor flavor = admin.flavor();
+        List<String> options = new ArrayList<>(sourceOptions);
+        options.addAll(flavor.retryOptions());
+        options.addAll(flavor.testChannelOptions());
+        admin.change(flavor.changeSource(options, NAME));
+        admin.change(flavor.replication("start", "io_thread", NAME));
+        long end = System.nanoTime() + TEST_CONNECT_TIMEOUT.toNanos();
+        Map<String, String> status = Map.of();
+        while (System.nanoTime() < end && !isReceiving(status) && !isDenied(status)) {
+            TimeUnit.MILLISECONDS.sleep(20);
+            status = admin.run(flavor.showReplicaStatus()).stream()
+                    .filter(row -> NAME.equals(row.get(flavor.column("Channel_Name"))))
+                    .findFirst()
+                    .orElse(Map.of());
+        }
+        return status;
+    }
+
+    /** Whether the source sends its binary log, or refuses only because it lacks the newest transactions. */
+    private boolean isReceiving(Map<String, String> status) {
+        return "Yes".equals(status.get(admin.flavor().column("Replica_IO_Running")))
+                || SOURCE_BEHIND_ERRORS.contains(status.getOrDefault("Last_IO_Errno", ""));
+    }
+
+    /** Access denied is final, but a network error can be transient. */
+    private static boolean isDenied(Map<String, String> status) {
+        return "1045".equals(status.get("Last_IO_Errno"));
+    }
+
+    /** A backup lock lets MySQL stop only the receiver. The applier runs only if the server has restarted during a test. */
+    static List<String> removal(Flavor flavor) {
+        return List.of(
+                flavor.replication("stop", "io_thread", NAME),
+                flavor.replication("stop", "", NAME),
+                flavor.replication("reset", "all", NAME));
+    }
+
+    private void drop() throws ServerError, IOException {
+        for (String statement : removal(admin.flavor())) {
+            try {
+                admin.run(statement);
+            } catch (ServerError e) {
+                // the channel does not exist
+            } catch (IOException e) {
+                admin.run(statement); // the preflight test reconnects: the channel must not be left behind
+            }
+        }
+    }
+}

@@ -384,6 +384,8 @@ class ReparentIT extends ReparentFixture {
         group.awaitSameState();
         HeliographNode leader = group.awaitLeader();
         JsonNode cluster = leader.get("/v1/clusters/orders").orThrow();
+        // these follow the servers, not the commands
+        cluster.withObject("/monitoring").remove(List.of("protected", "semiSyncSet", "rejoining"));
         Map<String, Object> state = new TreeMap<>();
         for (String field : List.of("master", "revision", "monitoring")) {
             state.put(field, cluster.required(field));

@@ -193,9 +193,15 @@ public final class PromotionDetector {
     /** Whether no other member points to another master, and no other server has become writable since the master last was. */
     private boolean isUncontested(HostPort server) {
         return !members.anyOther(other -> !other.equals(server)
-                && (masterOf(other) == null
-                        ? view.get(other).writable() && history(other).changedMillis() < lastWritableMillis
-                        : !server.equals(masterOf(other))));
+                && (masterOf(other) == null ? hasBecomeWritable(other) : !server.equals(masterOf(other))));
+    }
+
+    /** Whether a server became writable after the master last was. One that has failed since may still have taken writes. */
+    private boolean hasBecomeWritable(HostPort server) {
+        ServerHistory history = history(server);
+        boolean wasWritable =
+                view.isReachable(server) ? view.get(server).writable() : history.aliveMillis() < lastWritableMillis;
+        return wasWritable && history.changedMillis() < lastWritableMillis;
     }
 
     private boolean hasRepointedReplicas(HostPort server) {
@@ -203,8 +209,11 @@ public final class PromotionDetector {
         long changedMillis =
                 Math.min(master.history().changedMillis(), history(server).changedMillis());
         long since = Math.min(Membership.GRACE_MILLIS, REPLICA_SKEW_MILLIS + changedMillis);
+        // beside a writable master, a server that was detached long before it got a replica is a copy
+        long notAfter = members.isWritable ? promotedMillis(server) - REPLICA_SKEW_MILLIS : 0;
         boolean isRepointed = members.anyOther(replica -> !replica.equals(server)
                 && server.equals(masterOf(replica))
+                && history(replica).repointedMillis() >= notAfter
                 && history(replica).repointedMillis() < (members.isDead ? lastWritableMillis : since));
         return isRepointed
                 && (members.isWritable ? server.equals(masterOf(server)) : hasData(server))
@@ -255,6 +264,7 @@ public final class PromotionDetector {
                 || members.isVirtual
                 || master.writable()
                 || master.source() == null
+                || (history(server).isReplaced() && !members.isMember(server))
                 || !view.rootOf(master.source()).equals(server)
                 || !(members.isMember(published) || hasData(server))) {
             return false;
@@ -343,19 +353,18 @@ public final class PromotionDetector {
         if (isOutdated) {
             return reject(server, Condition.NONE, "was superseded by a later promotion");
         }
+        boolean hasRival = members.isWritable
+                || members.anyOther(
+                        other -> !other.equals(server) && view.get(other).writable() && members.isMember(other));
+        // a restart alone can make a replica writable, so a report does not prefer it to a rival
+        boolean isTrusted = members.isMember(server) || (!hasRival && members.known.containsKey(server));
         // a server that was restored from a backup would still have the old timeline
-        if (isRecent
-                && isPromoted == isPostgres
-                && members.known.containsKey(server)
-                && members.hasKeptTransactions(server)) {
+        if (isRecent && isPromoted == isPostgres && isTrusted && members.hasKeptTransactions(server)) {
             return null;
         }
         List<ServerStatus> required = required(server);
         // a restored PostgreSQL backup reuses WAL positions
-        boolean isAmbiguous = members.isWritable
-                || (isPostgres && !isPromoted)
-                || members.anyOther(
-                        other -> !other.equals(server) && view.get(other).writable() && members.isMember(other));
+        boolean isAmbiguous = hasRival || (isPostgres && !isPromoted);
         if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
             return reject(
                     server,

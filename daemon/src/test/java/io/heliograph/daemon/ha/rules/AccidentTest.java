@@ -597,6 +597,56 @@ class AccidentTest {
         assertThat(cluster.last()).isNotEqualTo(2);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"MYSQL", "MARIADB"})
+    void when_a_hook_reports_a_replica_that_restarted_writable_then_the_writable_master_stays(Kind kind) {
+        ClusterHistory cluster = new ClusterHistory(kind, 3);
+        cluster.server(2).isAlive = false;
+        cluster.await(4);
+        cluster.server(2).restart();
+        detach(cluster.server(2));
+        cluster.reportPromotion(cluster.server(2));
+        expectMaster(cluster, 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MYSQL", "MARIADB"})
+    void when_a_hook_reports_a_restarted_replica_after_another_was_promoted_then_it_is_not_published(Kind kind) {
+        ClusterHistory cluster = new ClusterHistory(kind, 4);
+        loseMaster(cluster);
+        cluster.server(1).promote(true);
+        cluster.server(2).restart();
+        detach(cluster.server(2));
+        cluster.await(5);
+        cluster.reportPromotion(cluster.server(2));
+        expectMaster(cluster, 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_two_replicas_were_promoted_and_one_dies_then_the_other_is_not_published(Kind kind) {
+        ClusterHistory cluster = new ClusterHistory(kind, 3);
+        loseMaster(cluster);
+        cluster.server(1).promote(true);
+        detach(cluster.server(2));
+        cluster.await(5);
+        cluster.server(1).isAlive = false;
+        expectMaster(cluster, 0);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MARIADB", "POSTGRESQL"})
+    void when_the_last_replica_is_put_below_an_older_copy_then_the_writable_master_stays(Kind kind) {
+        ClusterHistory cluster = new ClusterHistory(kind, 3);
+        cluster.server(2).isStopped = true;
+        cluster.await(2);
+        detach(cluster.server(1));
+        cluster.await(LONG);
+        cluster.server(2).source = 1;
+        cluster.server(2).isStopped = false;
+        expectMaster(cluster, 0);
+    }
+
     // ---- the new master is published
 
     @Test

@@ -48,6 +48,12 @@ class PromotionDetectorSimulationTest {
         assertThat(new ClusterHistory(seed, new Rules()).run().isWrong()).isFalse();
     }
 
+    /** A virtual address leads to a master that has kept its source, which was restored from a backup since. */
+    @Test
+    void when_a_read_only_master_still_replicates_from_a_restored_server_then_that_is_not_published() {
+        assertThat(new ClusterHistory(3072097105L, new Rules()).run().isWrong()).isFalse();
+    }
+
     @Tag("simulation")
     @Tag("ha")
     @Test

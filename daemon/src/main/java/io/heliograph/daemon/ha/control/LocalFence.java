@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import java.util.Objects;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -57,6 +58,9 @@ final class LocalFence {
     /** Null while this node has a quorum. */
     private @Nullable SelfFence selfFence;
 
+    /** Since when the replicas are probed often, because the quorum is lost or may be; null if they are not. */
+    private @Nullable Moment watchingSince;
+
     private boolean isDue;
     /** Why the last fence failed, and when; null if it did not. */
     private @Nullable Sample<String> failure;
@@ -101,17 +105,20 @@ final class LocalFence {
         return cluster.master().address() + " is still writable";
     }
 
-    /** Call after each round without a leader, and after the first one with a leader. */
+    /** Call after each round that is late or has no leader, and after the next one. */
     void onRound(RegisteredCluster cluster, NodeContact contact) {
         HostPort master = cluster.master().address();
         boolean isInDoubt = SelfFence.appliesTo(cluster) && !contact.hasQuorumFor(master);
-        probes.setWithoutQuorum(alias, isInDoubt);
+        boolean isWatching = isInDoubt || (SelfFence.appliesTo(cluster) && contact.hasLeader() && !contact.hasLeaderNow());
+        probes.setWithoutQuorum(alias, isWatching);
+        Moment since = Objects.requireNonNullElse(watchingSince, context.moment());
+        watchingSince = isWatching ? since : null;
         ClusterView view = Replicas.view(cluster, isInDoubt ? probes.report(alias) : Map.of());
         if (!isInDoubt) {
             selfFence = null;
             failure = null;
         } else if (selfFence == null) {
-            selfFence = new SelfFence(cluster, view, context.lastContactWithLeader(), context.moment());
+            selfFence = new SelfFence(cluster, view, context.lastContactWithLeader(), since, context.moment());
         }
         List<HostPort> promotable = SelfFence.promotable(
                 cluster, context.state().pausedUntil(cluster), context.now().millis());

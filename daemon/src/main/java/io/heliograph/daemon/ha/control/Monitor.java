@@ -194,7 +194,7 @@ final class Monitor {
     private boolean isRoundRunning;
 
     /**
-     * @param onQuorumRound gets each round that lacks the leader or a majority, and the next one
+     * @param onQuorumRound gets each round that is late, or lacks the leader or a majority, and the next one
      */
     Monitor(
             Context context,
@@ -281,7 +281,7 @@ final class Monitor {
         NodeContact before = context.contact();
         NodeContact contact = context.contactOf(round);
         context.setContact(contact);
-        if (!contact.hasLeader() || (before != null && !before.hasLeader())) {
+        if (!contact.hasLeaderNow() || (before != null && !before.hasLeaderNow())) {
             onQuorumRound.accept(contact);
         }
         noteChanges(round.value());
@@ -302,7 +302,7 @@ final class Monitor {
         boolean mayFence = clusters.values().stream().anyMatch(progress -> SelfFence.appliesTo(progress.cluster));
         roundAt = mayFence
                 ? Collections.min(
-                        List.of(next, context.moment().plus(contact.hasLeader() ? FOLLOWER_INTERVAL : INTERVAL)))
+                        List.of(next, context.moment().plus(contact.hasLeaderNow() ? FOLLOWER_INTERVAL : INTERVAL)))
                 : next;
     }
 

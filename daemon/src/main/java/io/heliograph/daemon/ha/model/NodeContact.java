@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.model;
 
+import java.time.Duration;
 import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeContact(Sample<List<Report>> round, int voters, String self) {
 
+    private static final Duration PROMPT = Duration.ofMillis(500);
+
     /** The ids of the nodes that responded. */
     public Set<String> nodes() {
         return round.value().stream().map(Report::node).collect(Collectors.toSet());
@@ -31,6 +34,11 @@ public record NodeContact(Sample<List<Report>> round, int voters, String self) {
     public boolean hasLeader() {
         return hasMajority()
                 && round.value().stream().anyMatch(report -> report.followers().contains(self));
+    }
+
+    /** Whether the round has a leader, and has not waited for a node: the reports that it has may be as old as its timeout. */
+    public boolean hasLeaderNow() {
+        return hasLeader() && round.received().since(round.sent()).compareTo(PROMPT) < 0;
     }
 
     /** Whether no failover of this master can begin without this node: it has a leader, or a majority has not lost the master. */

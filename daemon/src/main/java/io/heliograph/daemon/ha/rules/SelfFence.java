@@ -61,10 +61,10 @@ public final class SelfFence {
     /**
      * @param view this node's last probe results
      * @param lastQuorum the last round with a leader; null if there has been none since this node started
+     * @param watchingSince since when this node probes the replicas often
      */
-    public SelfFence(RegisteredCluster cluster, ClusterView view, @Nullable NodeContact lastQuorum, Moment now) {
-
-        notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : now;
+    public SelfFence(RegisteredCluster cluster, ClusterView view, @Nullable NodeContact lastQuorum, Moment watchingSince, Moment now) {
+        notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : watchingSince.plus(RESPONSE_TIME);
         // a failover stops the receivers of promotable replicas
         if (lastQuorum != null && !cluster.isDemoting()) {
             long millis = now.since(lastQuorum.round().sent())
@@ -145,7 +145,7 @@ public final class SelfFence {
         if (!isLocal && view.isDown(master)) {
             notBefore = now.plus(RECONNECT_TIME);
         }
-        if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(RESPONSE_TIME)) {
+        if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(Duration.ZERO)) {
             return Optional.empty();
         }
         return promotable.stream()

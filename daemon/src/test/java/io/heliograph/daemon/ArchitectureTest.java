@@ -199,7 +199,7 @@ class ArchitectureTest {
 
     @Test
     void when_the_controller_steps_then_without_clock_randomness_threads_and_files() {
-        GivenClassesConjunction core = in(HA + ".model", HA + ".rules", HA + ".control");
+        GivenClassesConjunction core = in(HA + ".model", HA + ".explain", HA + ".rules", HA + ".control");
         holdDeterministic(core);
         hold(core.should()
                 .dependOnClassesThat(resideInAnyPackage(
@@ -212,7 +212,7 @@ class ArchitectureTest {
     /** The table on the architecture page says what the packages use; this says what they may use. */
     @Test
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
-        List<String> layers = List.of(DAEMON + ".db", HA + ".model", HA + ".rules", HA + ".control");
+        List<String> layers = List.of(DAEMON + ".db", HA + ".model", HA + ".explain", HA + ".rules", HA + ".control");
         for (int i = 0; i < layers.size(); i++) {
             hold(in(layers.get(i))
                     .should()
@@ -256,6 +256,19 @@ class ArchitectureTest {
                             productTest.matcher(contentOf(file.toFile())).find())
                     .extracting(file -> file.getFileName().toString())
                     .containsExactlyInAnyOrder("Flavor.java", "MariaDbFlavor.java", "GtidSet.java");
+        }
+    }
+
+    @Test
+    void when_the_controller_offers_a_command_then_only_its_explain_package_spells_it() throws IOException {
+        Pattern commandLine = Pattern.compile("\"[^\"]*\\b(heliograph [a-z]|mysql -|psql -)");
+        Path ha = Path.of("src", "main", "java").resolve(HA.replace('.', '/'));
+        for (String layer : List.of("model", "rules", "control")) {
+            try (Stream<Path> files = Files.list(ha.resolve(layer))) {
+                for (Path file : files.toList()) {
+                    assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(commandLine.asPredicate());
+                }
+            }
         }
     }
 

@@ -68,9 +68,11 @@ final class ClusterCommand {
                 return "waits for its first publish";
             }
             String name = cluster.path("condition").asText("none");
+            int more = cluster.path("conditions").size() - 1;
             String condition = name.equals("none")
                     ? ""
-                    : name + ": " + cluster.path("message").asText();
+                    : name + (more > 0 ? " (and " + more + " more)" : "") + ": "
+                            + cluster.path("message").asText();
             String keys = cluster.path("blank").asBoolean() ? "keys are empty" : "";
             return condition + (condition.isEmpty() || keys.isEmpty() ? "" : "; ") + keys;
         }

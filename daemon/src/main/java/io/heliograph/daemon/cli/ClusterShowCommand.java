@@ -9,6 +9,7 @@ import io.heliograph.daemon.cli.terminal.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -33,7 +34,11 @@ final class ClusterShowCommand extends ClientCommand {
         if (printedAsJson(cluster)) {
             return ExitCodes.DONE;
         }
-        printLine("master " + cluster.path("master").asText() + suffix(": ", cluster.path("message")));
+        JsonNode conditions = cluster.path("conditions");
+        boolean isListed = !conditions.isEmpty() && !cluster.hasNonNull("proposal");
+        printLine(
+                "master " + cluster.path("master").asText() + (isListed ? "" : suffix(": ", cluster.path("message"))));
+        conditions.forEach(this::printCondition);
         if (cluster.path("blank").asBoolean()) {
             printLine("the keys are empty until a master is published");
         }
@@ -44,6 +49,16 @@ final class ClusterShowCommand extends ClientCommand {
             printProbes(topology);
         }
         return ExitCodes.DONE;
+    }
+
+    private void printCondition(JsonNode condition) {
+        String message = condition.path("message").asText();
+        String command = condition.path("command").asText();
+        printLine(condition.path("severity").asText().toUpperCase(Locale.ROOT) + " "
+                + condition.path("name").asText() + ": " + message);
+        if (!command.equals("heliograph cluster show " + alias) && !message.contains(command)) {
+            printLine("  run: " + command);
+        }
     }
 
     private void printOperation(JsonNode topology) {

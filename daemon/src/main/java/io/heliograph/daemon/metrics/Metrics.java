@@ -6,7 +6,6 @@ import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.fsm.MasterChange;
@@ -322,14 +321,16 @@ public final class Metrics implements DeliveryMetrics {
                 Tags tags = Tags.of("cluster", alias, "auto", String.valueOf(isAutomatic.test(alias)));
                 ready.add(MultiGauge.Row.of(tags, status.readiness() instanceof Readiness.Ready ? 1 : 0));
             }
-            Condition condition = status.condition();
-            Tags tags = Tags.of(
-                    "cluster", alias,
-                    "condition", condition.text(),
-                    "severity", condition.severity().text());
-            if (condition != Condition.NONE) {
-                rows.add(MultiGauge.Row.of(tags, 1));
-            }
+            status.conditions().stream()
+                    .map(each -> Tags.of(
+                            "cluster",
+                            alias,
+                            "condition",
+                            each.kind().text(),
+                            "severity",
+                            each.severity().text()))
+                    .distinct()
+                    .forEach(tags -> rows.add(MultiGauge.Row.of(tags, 1)));
         });
         conditions.register(rows, true);
         readiness.register(ready, true);

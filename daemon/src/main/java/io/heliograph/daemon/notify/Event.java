@@ -1,5 +1,6 @@
 package io.heliograph.daemon.notify;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
@@ -11,6 +12,7 @@ import io.heliograph.fsm.MasterChange;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.stream.Collectors;
 
 /**
  * A master change or a condition.
@@ -65,6 +67,12 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
     }
 
     static Event of(Subject subject, Problem problem, Instant since) {
+        ArrayNode others = JsonNodeFactory.instance.arrayNode();
+        problem.others().forEach(each -> others.addObject()
+                .put("condition", each.kind().text())
+                .put("severity", each.severity().text())
+                .put("message", each.message())
+                .put("command", each.command()));
         boolean isResolved = problem.equals(Problem.RESOLVED);
         String text = isResolved ? subject.name() + ": " + problem.message() : subject.sentence(problem.message());
         return new Event(
@@ -72,14 +80,21 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         ? Priority.CRITICAL
                         : isResolved ? Priority.RESOLVED : Priority.WARNING,
                 subject,
-                problem.condition(),
+                problem.id(),
                 json("condition", subject)
-                        .put("text", text + (problem.command().isEmpty() ? "" : ". Run: " + problem.command()))
+                        .put(
+                                "text",
+                                text
+                                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command())
+                                        + problem.others().stream()
+                                                .map(each -> "\nAlso: " + each.message())
+                                                .collect(Collectors.joining()))
                         .put("condition", problem.condition())
                         .put("severity", problem.severity().text())
                         .put("message", problem.message())
                         .put("command", problem.command())
-                        .put("time", since.toString()));
+                        .put("time", since.toString())
+                        .set("others", others));
     }
 
     private static ObjectNode json(String type, Subject subject) {

@@ -203,7 +203,7 @@ public final class Notifier implements AutoCloseable {
                 .filter(each -> Outbox.hasLasted(each.getValue().since(), time, now))
                 .map(each -> Event.of(
                                 each.getKey(),
-                                each.getValue().problem(),
+                                each.getValue().problem().asOf(now.minus(time)),
                                 each.getValue().since())
                         .withLink(url))
                 .collect(Collectors.toCollection(ArrayList::new));

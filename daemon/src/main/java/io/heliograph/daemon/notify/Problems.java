@@ -1,12 +1,16 @@
 package io.heliograph.daemon.notify;
 
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The current problems of monitored clusters, nodes and stores, as this node sees them.
@@ -39,10 +43,36 @@ public final class Problems {
      * @param condition a short name
      * @param message one sentence; for a node or a store, without its subject, such as {@code is down}
      * @param command the suggested command; empty if there is none
+     * @param others the other conditions of a cluster, which are no more severe; causes first
      */
-    public record Problem(String condition, Severity severity, String message, String command) {
+    public record Problem(
+            String condition, Severity severity, String message, String command, List<ActiveCondition> others) {
 
         static final Problem RESOLVED = new Problem("none", Severity.OK, "all is well again", "");
+
+        public Problem(String condition, Severity severity, String message, String command) {
+            this(condition, severity, message, command, List.of());
+        }
+
+        /** Without the other conditions that began later. */
+        Problem asOf(Instant time) {
+            return new Problem(
+                    condition,
+                    severity,
+                    message,
+                    command,
+                    others.stream().filter(each -> !each.since().isAfter(time)).toList());
+        }
+
+        /** Changes when a condition begins or ends, but not with its details. */
+        String id() {
+            return condition
+                    + others.stream()
+                            .map(each -> " " + each.kind().text() + "@" + each.server())
+                            .distinct()
+                            .sorted()
+                            .collect(Collectors.joining());
+        }
     }
 
     private final ReplicatedLog log;
@@ -82,9 +112,12 @@ public final class Problems {
                         new Subject(Subject.CLUSTER, alias),
                         new Problem(
                                 status.condition().text(),
-                                status.condition().severity(),
+                                status.worst().severity(),
                                 status.message(),
-                                status.command())));
+                                status.command(),
+                                status.conditions().stream()
+                                        .filter(each -> !each.equals(status.worst()))
+                                        .toList())));
         return all;
     }
 }

@@ -1,4 +1,4 @@
-// The view of one cluster: its condition, readiness, replication topology, published keys and history.
+// The view of one cluster: its conditions, readiness, replication topology, published keys and history.
 
 import * as actions from "./actions.js";
 import { html, nothing, render, svg } from "./lit-html.js";
@@ -86,16 +86,16 @@ function probes(topology) {
   return html`<details><summary>What each node sees</summary>${table("Probes", ["Server", ...nodes], rows)}</details>`;
 }
 
-function readiness(overview, row, { alias, monitoring, readiness, message }) {
+function readiness(overview, row, { alias, monitoring, readiness, failover, conditions }) {
   const { pausedUntil, cooldownUntil } = monitoring;
   const hasOwnPause = pausedUntil && pausedUntil !== overview.pausedUntil; // the API gives the later of the two
   const would = readiness?.automatic ? "The leader would" : "If it were on, the leader would";
   const isBlockedBy = (name) => readiness?.blockers?.some((blocker) => blocker.name === name);
-  // the condition can quote the blocker
-  const withoutRepetition = (blocker) => (message.includes(blocker.message) ? { name: blocker.name, message: "see above" } : blocker);
+  // a condition can quote the blocker
+  const withoutRepetition = (blocker) => (conditions.some((each) => each.message.includes(blocker.message)) ? { name: blocker.name, message: "see above" } : blocker);
   return html`<section id="readiness" class="card">
     <div class="bar">
-      <h2>Automatic failover ${verdict(row.failover)}</h2>
+      <h2>Automatic failover ${verdict(failover)}</h2>
       ${cooldownUntil ? button("Acknowledge…", row.denied, () => actions.acknowledge(alias), "small") : nothing}
       ${overview.pausedUntil ? button("Resume all…", overview.denied, () => actions.resume(null), "small") : nothing}
       ${hasOwnPause ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
@@ -128,19 +128,21 @@ function operation({ alias, lastOperation: last }, denied) {
       ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last.kind), "small") : nothing}
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
-    ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted. The remaining servers are fenced and repointed as soon as they respond; an abort would prevent that.</p>` : nothing}
+    ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted, and the other servers are being repointed.</p>` : nothing}
     ${outcome(last)} ${timeline(last.timeline)}
   </section>`;
 }
 
-function condition(cluster, topology) {
-  const source = topology ?? cluster;
-  if (!source.blank && (source.condition ?? "none") === "none") {
+function conditions({ blank, severity, conditions = [] }) {
+  if (!blank && !conditions.length) {
     return nothing;
   }
-  return html`<section id="condition" class="banner ${source.severity}" role="status">
-    ${source.condition && source.condition !== "none" ? html`<p>${source.message}</p>${command(source.command)}<p class="soft">Since ${time(source.since)}</p>` : nothing}
-    ${source.blank ? html`<p>The keys are empty until a master is published.</p>` : nothing}
+  const item = (each) => html`<div data-condition=${each.name}>
+    <p>${mark(each.severity)} ${each.message} <span class="soft">Since ${time(each.since)}</span></p>
+    ${each.command.startsWith("heliograph cluster show ") ? nothing : command(each.command)}
+  </div>`;
+  return html`<section id="condition" class="banner ${severity}" role="status">
+    ${conditions.map(item)} ${blank ? html`<p>The keys are empty until a master is published.</p>` : nothing}
   </section>`;
 }
 
@@ -162,15 +164,16 @@ function keys(cluster, row) {
     <div class="cards">${table("Keys", ["Key", "Value"], entries)} ${table("Stores", ["Node", "Store", "State"], stores)}</div>`;
 }
 
+// All that is said about the servers comes from one response, the topology, so that no verdict contradicts another.
 export function clusterView({ overview, cluster, topology: servers, history }) {
   const row = overview.clusters[0];
   const topology = servers && { ...servers, alias: row.alias };
   const canReparent = topology?.monitoring.kind === "mysql";
   return html`<div class="bar">
-      <h1>${row.alias} ${verdict(row.health)}</h1>
+      <h1>${row.alias} ${verdict((topology ?? row).health)}</h1>
       ${canReparent ? html`<div class="bar">${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}</div>` : nothing}
     </div>
-    ${deniedNote(row.denied)} ${condition(cluster, topology)}
+    ${deniedNote(row.denied)} ${conditions(topology ?? cluster)}
     ${topology
       ? html`${operation(topology, row.denied)} ${canReparent ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -104,9 +105,10 @@ class MetricsTest {
         metrics.watchTopology(
                 () -> Map.of(
                         "orders",
-                        new ClusterStatus(Condition.DEAD_MASTER, Instant.EPOCH, "", "", null, blocked),
+                        new ClusterStatus(
+                                List.of(new ActiveCondition(Condition.DEAD_MASTER, null, "", "")), null, blocked),
                         "users",
-                        new ClusterStatus(Condition.NONE, Instant.EPOCH, "", "", null, ready),
+                        new ClusterStatus(List.of(), null, ready),
                         "carts",
                         ClusterStatus.INITIAL),
                 "orders"::equals);

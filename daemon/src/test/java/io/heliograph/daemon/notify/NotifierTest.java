@@ -7,6 +7,7 @@ import io.heliograph.daemon.config.Configuration.NotificationForm;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
@@ -36,10 +37,11 @@ import org.junit.jupiter.api.io.TempDir;
 class NotifierTest {
 
     private static final ClusterStatus DEAD = new ClusterStatus(
-            Condition.DEAD_MASTER,
-            Instant.EPOCH,
-            Condition.DEAD_MASTER.description(),
-            "heliograph cluster show orders",
+            List.of(new ActiveCondition(
+                    Condition.DEAD_MASTER,
+                    null,
+                    Condition.DEAD_MASTER.description(),
+                    "heliograph cluster show orders")),
             null,
             null);
 

@@ -343,12 +343,22 @@ final class ClusterController {
     }
 
     /** What the running reparent waits for before its master is writable, on any node; empty if it makes progress, or there is none. */
-    Optional<Blocker> waitingFor() {
+    private Optional<Blocker> waitingFor() {
         return cluster()
                 .filter(RegisteredCluster::isChangingMaster)
                 .map(RegisteredCluster::reparentOrNull)
                 .map(reparent -> reparent.progress().waitingFor())
                 .map(Blocker::of);
+    }
+
+    /** See {@link Conditions#handicaps}. */
+    List<Blocker> handicaps() {
+        return missingPrivileges.isEmpty()
+                ? List.of()
+                : cluster()
+                        .map(cluster -> assess(context.state(), cluster, ownView(cluster))
+                                .handicaps())
+                        .orElse(List.of());
     }
 
     /** Empty unless this node has demoted the master, and still has no quorum. */

@@ -5,9 +5,8 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -17,6 +16,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.rules.Conditions;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
@@ -358,16 +358,27 @@ public final class Controller {
         entry.refreshAt = context.moment().plus(probes.masterInterval(alias));
         entry.shown = monitor.diagnosis(alias);
         Readiness readiness = ask(alias, ClusterController::readiness).orElse(null);
-        Blocker waitingFor = ask(alias, ClusterController::waitingFor).orElse(null);
         ClusterStatus before = entry.status;
-        ClusterStatus status = ask(alias, ClusterController::selfFenced)
-                .orElseGet(() -> entry.shown.with(entry.cluster, waitingFor, readiness, monitor.revisionAge(alias)))
-                .status(alias, readiness, before, context.now().wall());
-        if (status.condition() != (before == null ? Condition.NONE : before.condition())) {
-            context.log(
-                    Level.WARN,
-                    "Condition of " + alias + " is " + status.condition().text() + ": " + status.message());
+        ClusterStatus last = Objects.requireNonNullElse(before, ClusterStatus.INITIAL);
+        ClusterStatus status = new Conditions(
+                        entry.cluster,
+                        ask(alias, ClusterController::selfFenced).orElse(entry.shown),
+                        readiness,
+                        ask(alias, controller -> Optional.of(controller.handicaps()))
+                                .orElse(List.of()),
+                        monitor.revisionAge(alias))
+                .status(last, context.now().wall());
+        for (ActiveCondition condition : status.conditions()) {
+            if (last.conditions().stream().noneMatch(condition::isSameAs)) {
+                context.log(
+                        Level.WARN,
+                        "Condition of " + alias + " is " + condition.kind().text() + ": " + condition.message());
+            }
         }
+        if (status.conditions().isEmpty() && !last.conditions().isEmpty()) {
+            context.log(Level.WARN, "Condition of " + alias + " is none: " + status.message());
+        }
+
         if (!status.equals(before)) {
             entry.status = status;
             context.emit(new Effect.Show(alias, status));

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
@@ -232,7 +233,7 @@ final class Execution {
 
     /** Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait, too. */
     private void noteBlocker(Round round, List<Action> actions, List<Action.Run> runs) {
-        String command = round.cluster().isDemoting() ? "heliograph abort " + alias : "";
+        String command = round.cluster().isDemoting() ? Commands.abort(alias) : "";
         Optional<Blocker> current = runs.stream()
                 .flatMap(run -> attempt.errorOf(run.server()).stream()
                         .map(error ->

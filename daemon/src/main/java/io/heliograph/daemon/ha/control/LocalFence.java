@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.control;
 
-import java.util.Objects;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -19,6 +18,7 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -109,7 +109,8 @@ final class LocalFence {
     void onRound(RegisteredCluster cluster, NodeContact contact) {
         HostPort master = cluster.master().address();
         boolean isInDoubt = SelfFence.appliesTo(cluster) && !contact.hasQuorumFor(master);
-        boolean isWatching = isInDoubt || (SelfFence.appliesTo(cluster) && contact.hasLeader() && !contact.hasLeaderNow());
+        boolean isWatching =
+                isInDoubt || (SelfFence.appliesTo(cluster) && contact.hasLeader() && !contact.hasLeaderNow());
         probes.setWithoutQuorum(alias, isWatching);
         Moment since = Objects.requireNonNullElse(watchingSince, context.moment());
         watchingSince = isWatching ? since : null;

@@ -5,7 +5,6 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
-import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
@@ -16,7 +15,6 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
-import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
@@ -96,8 +94,7 @@ final class Monitor {
     private final class Progress {
         private RegisteredCluster cluster;
         private Diagnosis diagnosis = Diagnosis.NONE;
-        /** The last fault of a replica. It ends only when a newer probe contradicts it. */
-        private @Nullable Verdict replicaFault;
+
         /** Since when all rounds have agreed on the proposal. */
         private Moment proposedAt = context.moment();
         /** When this node first saw the revision: earlier probes belong to another master. */
@@ -135,8 +132,8 @@ final class Monitor {
 
         boolean isDue() {
             boolean isSettled = !isDifferent
-                    && diagnosis.verdict().equals(HEALTHY)
-                    && errantServers(cluster).isEmpty();
+                    && diagnosis.isHealthy()
+                    && cluster.roles().all(RoleState.Flag.ERRANT).isEmpty();
             if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
                 return false;
             }
@@ -169,7 +166,8 @@ final class Monitor {
         }
 
         void set(Diagnosis next) {
-            if (next.verdict().condition() != diagnosis.verdict().condition()) {
+            if (next.verdict().condition() != diagnosis.verdict().condition()
+                    || next.ofReplicas().size() != diagnosis.ofReplicas().size()) {
                 changedAt = context.moment();
             }
             if (!next.verdict().newMaster().equals(diagnosis.verdict().newMaster())) {
@@ -219,7 +217,6 @@ final class Monitor {
         }
         progress.cluster = cluster;
         progress.changedAt = context.moment();
-        progress.replicaFault = null;
         if (cluster.isDemoting()) {
             progress.set(Diagnosis.running(cluster));
         }
@@ -234,7 +231,7 @@ final class Monitor {
         roundAt = null;
         compareAt = null;
         for (Progress progress : clusters.values()) {
-            if (!progress.diagnosis.verdict().equals(HEALTHY) || progress.isDifferent) {
+            if (!progress.diagnosis.isHealthy() || progress.isDifferent) {
                 progress.changedAt = context.moment();
             }
             progress.lostAt = null;
@@ -406,7 +403,8 @@ final class Monitor {
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         Verdict verdict = diagnose(progress, before, known, view);
-        progress.set(Diagnosis.of(cluster, verdict, view, context.now().millis()));
+        progress.set(Diagnosis.of(
+                cluster, verdict, view, progress.diagnosis, context.now().millis()));
         if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
             act(progress, before, known, round);
         }
@@ -424,8 +422,7 @@ final class Monitor {
             ClusterView view) {
         RegisteredCluster cluster = progress.cluster;
         HostPort master = cluster.master().address();
-        Verdict lastFault = progress.replicaFault;
-        progress.replicaFault = null;
+
         Optional<HostPort> returned = PromotionDetector.returned(context.state(), cluster, view);
         if (returned.isPresent()) {
             return new Verdict(returned.get(), Condition.NONE);
@@ -453,23 +450,7 @@ final class Monitor {
                 && verdict.newMaster().isEmpty()
                 && NEEDS_ALL_SERVERS.contains(verdict.condition())
                 && context.isWithin(MAX_SETTLING, progress.probedAt);
-        if (!isPremature && !verdict.equals(HEALTHY)) {
-            progress.replicaFault = verdict.condition() == Condition.REPLICA_PROBE_FAILED ? verdict : null;
-            return verdict;
-        }
-        for (HostPort server : errantServers(cluster)) {
-            Verdict errant = errantTransactions(server, master, view);
-            if (errant != null) {
-                return errant;
-            }
-        }
-        progress.replicaFault = Candidates.forSwitchover(
-                        cluster, view, context.now().millis())
-                .faulty()
-                .map(replica -> new Verdict(null, replica.condition(), replica.message(), replica.server()))
-                // the probe of a replica in a stable cluster can be late
-                .orElse(isProbed ? null : lastFault);
-        return Objects.requireNonNullElse(progress.replicaFault, HEALTHY);
+        return isPremature ? HEALTHY : verdict;
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
@@ -478,30 +459,6 @@ final class Monitor {
                         .server()
                         .run()
                         .equals(cluster.roles().of(server).run());
-    }
-
-    /** Servers that could not be repointed, because they have errant transactions. */
-    private static List<HostPort> errantServers(RegisteredCluster cluster) {
-        return cluster.roles().all(RoleState.Flag.ERRANT);
-    }
-
-    /** The errant transactions of a former master; null if it has none, and has rejoined. */
-    private static @Nullable Verdict errantTransactions(HostPort server, HostPort master, ClusterView view) {
-        ServerStatus former = view.get(server).server();
-        ServerStatus current = view.get(master).server();
-        GtidSet errant = former.executed()
-                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
-                .subtract(current.executed())
-                .subtract(former.executed().of(current.id())); // received since the master's last probe
-        String detail = errant.isEmpty()
-                ? server + " had errant transactions, and has not rejoined"
-                : server + " has " + errant.sizeText() + " that " + master + " lacks: " + errant;
-        // a receiver that has lost the master says nothing about errant transactions
-        boolean hasRejoined = view.rootOf(server).equals(master)
-                || master.equals(view.get(server).source());
-        return hasRejoined && (errant.isEmpty() || !view.get(master).isReachable())
-                ? null
-                : new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server);
     }
 
     /**

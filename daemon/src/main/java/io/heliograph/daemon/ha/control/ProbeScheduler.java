@@ -615,8 +615,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         boolean isDifferent = isUrgent
                 || verdict.condition() != Condition.NONE
                 || Candidates.forSwitchover(cluster, view, context.now().millis())
-                        .faulty()
-                        .isPresent()
+                        .hasFaults()
                 || Membership.mustRemember(Membership.nextKnown(master, tracked.known, view), tracked.known);
         return new Difference(isDifferent, isUrgent, context.moment());
     }

@@ -1,28 +1,56 @@
 package io.heliograph.daemon.ha.model;
 
 import io.heliograph.net.HostPort;
-import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the API, the metrics and the notifications say about a monitored cluster. Immutable.
  *
- * @param since since when it has this condition
- * @param message the symptom and the next step, one sentence
- * @param command a complete command that helps; empty if all is well
+ * @param conditions all that is wrong, causes before their consequences; empty if all is well. Each has a command
  * @param proposal the promotion that the nodes have detected, until it is published; null for none
  * @param readiness null for PostgreSQL, and on a node without a login. With automatic failover off, it says what would happen if it
  *     were on
  */
 public record ClusterStatus(
-        Condition condition,
-        Instant since,
-        String message,
-        String command,
-        @Nullable HostPort proposal,
-        @Nullable Readiness readiness) {
+        List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness) {
 
     /** Of a cluster that has not been evaluated yet. */
-    public static final ClusterStatus INITIAL =
-            new ClusterStatus(Condition.NONE, Instant.EPOCH, Condition.NONE.description(), "", null, null);
+    public static final ClusterStatus INITIAL = new ClusterStatus(List.of(), null, null);
+
+    private static final ActiveCondition HEALTHY =
+            new ActiveCondition(Condition.NONE, null, Condition.NONE.description(), "");
+
+    public ClusterStatus {
+        conditions = List.copyOf(conditions);
+    }
+
+    /** The first of the most severe conditions, for a summary; of the kind {@link Condition#NONE} if there is none. */
+    public ActiveCondition worst() {
+        return conditions.stream()
+                .reduce((first, next) -> next.severity().compareTo(first.severity()) > 0 ? next : first)
+                .orElse(HEALTHY);
+    }
+
+    /** The kind of the {@link #worst} condition. */
+    public Condition condition() {
+        return worst().kind();
+    }
+
+    /** The message of the {@link #worst} condition, unless a new master is about to be published. */
+    public String message() {
+        return proposal == null
+                ? worst().message()
+                : proposal + " is the new master"
+                        + (conditions.isEmpty() ? "" : "; " + condition().description());
+    }
+
+    /** The command of the {@link #worst} condition; empty if all is well. */
+    public String command() {
+        return worst().command();
+    }
+
+    public boolean has(Condition kind) {
+        return conditions.stream().anyMatch(each -> each.kind() == kind);
+    }
 }

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.ha.model;
 
-import java.time.Duration;
 import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -135,7 +136,7 @@ public record Assessment(
                         Blocker.Kind.PAUSED,
                         null,
                         "automatic failover is paused " + Blocker.until(pausedUntil),
-                        "heliograph resume" + (isOwn ? " " + cluster.alias() : "")));
+                        isOwn ? Commands.resume(cluster.alias()) : Commands.RESUME_ALL));
     }
 
     /**
@@ -158,14 +159,14 @@ public record Assessment(
                     Blocker.Kind.MAINTENANCE,
                     master,
                     "the master, " + master + ", is in maintenance " + Blocker.until(restrictions.pausedUntil(master)),
-                    "heliograph resume --server " + master));
+                    Commands.endMaintenance(master)));
         }
         if (restrictions.cooldownUntil() > millis) {
             blockers.add(new Blocker(
                     Blocker.Kind.COOLDOWN,
                     null,
                     "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil()),
-                    "heliograph acknowledge " + cluster.alias()));
+                    Commands.endCooldown(cluster.alias())));
         }
         return blockers;
     }
@@ -179,7 +180,7 @@ public record Assessment(
                         ? master + " commits without semi-sync ACKs, and has the only copy of its newest writes"
                         : "the semi-sync replicas are not known to have every write that " + master
                                 + " has acknowledged",
-                isMasterAlive ? "" : Replicas.force(cluster));
+                isMasterAlive ? "" : Commands.forceFailover(cluster.alias(), null));
     }
 
     /** Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only. */
@@ -199,14 +200,14 @@ public record Assessment(
                                 Blocker.Kind.OTHER_DATA_CENTRE,
                                 server,
                                 "no replica can be promoted: " + each.message(),
-                                "heliograph cluster configure " + cluster.alias() + " --no-same-dc-only");
+                                Commands.configure(cluster.alias(), "--no-same-dc-only"));
                     }
-                    String command = kind == Blocker.Kind.MAINTENANCE
-                                    && each.blockers().size() == 1
-                            ? "heliograph resume --server " + server
-                            : isMasterAlive() || !candidates.canBeForced(server)
-                                    ? ""
-                                    : "heliograph failover " + cluster.alias() + " --candidate " + server + " --force";
+                    String command =
+                            kind == Blocker.Kind.MAINTENANCE && each.blockers().size() == 1
+                                    ? Commands.endMaintenance(server)
+                                    : isMasterAlive() || !candidates.canBeForced(server)
+                                            ? ""
+                                            : Commands.forceFailover(cluster.alias(), server);
                     return new Blocker(kind, server, "no replica can be promoted: " + each.message(), command);
                 })
                 .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
@@ -270,7 +271,7 @@ public record Assessment(
                 best,
                 cause + "; the maximum data loss is "
                         + DataLoss.seconds(cluster.policy().maxDataLossMillis()),
-                isMasterAlive() ? "" : "heliograph failover " + cluster.alias() + " --candidate " + best + " --force");
+                isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), best));
     }
 
     // ---- whether the replicas confirm that the master is dead, or could
@@ -299,7 +300,7 @@ public record Assessment(
                     master(),
                     "commits on " + master()
                             + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set",
-                    "heliograph cluster configure " + cluster.alias() + " --max-data-loss 5s"));
+                    Commands.configure(cluster.alias(), "--max-data-loss 5s")));
         }
         List<Blocker> doubts = replicas.stream()
                 .flatMap(server -> doubtAboutAcks(server, isAutomatic).stream())
@@ -318,7 +319,7 @@ public record Assessment(
     }
 
     private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
-        String command = isMasterAlive() ? "" : Replicas.force(cluster);
+        String command = isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), null);
         if (!at(server).isReachable()) {
             boolean needsDeclaration =
                     needsVerification && isMasterAlive() && needsDeclaration(cluster, server, at(server));
@@ -328,7 +329,7 @@ public record Assessment(
                     "the semi-sync replica " + server
                             + " is unreachable, and could hold the only copy of an acknowledged write"
                             + (needsDeclaration ? ", unless you are sure that it is stopped" : ""),
-                    needsDeclaration ? "heliograph acknowledge " + cluster.alias() + " --stopped " + server : command));
+                    needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {
             return Optional.of(new Blocker(
@@ -362,7 +363,7 @@ public record Assessment(
                                     ? " has only just become unreachable"
                                     : " became unreachable together with the master")
                             + ", so that a failure cannot be told from a network partition",
-                    isMasterAlive() ? "" : Replicas.force(cluster)));
+                    isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), null)));
         }
         return counted.stream()
                 .flatMap(server -> stillConnected(server).stream())
@@ -395,7 +396,7 @@ public record Assessment(
                         master()
                                 + " may still accept writes: the node that was cut off with it does not self-fence, because of a pause,"
                                 + " maintenance, or replicas that were down. Fence " + master() + " first",
-                        Replicas.force(cluster)));
+                        Commands.forceFailover(cluster.alias(), null)));
     }
 
     private boolean isDirectOrDetached(HostPort server) {
@@ -426,11 +427,17 @@ public record Assessment(
 
     // ---- warnings
 
+    /** What would keep a failover from fencing or repointing a server. */
+    public List<Blocker> handicaps() {
+        return Stream.concat(Stream.of(master()), replicas())
+                .filter(server -> !missingOn(server).isEmpty())
+                .map(server -> privilegeBlocker(server, ""))
+                .toList();
+    }
+
     private List<String> warnings(Candidates candidates, List<HostPort> safe) {
         List<String> warnings = new ArrayList<>();
-        Stream.concat(Stream.of(master()), replicas())
-                .filter(server -> !missingOn(server).isEmpty())
-                .forEach(server -> warnings.add(missingOn(server).message(server)));
+        handicaps().forEach(handicap -> warnings.add(handicap.message()));
         Placement placement = cluster.monitoring().orElseThrow().placement();
         List<HostPort> live = replicas()
                 .filter(server -> isAsynchronous()

@@ -277,11 +277,20 @@ public final class Candidates {
                 .toList();
     }
 
-    /** The first server that has a condition. */
-    public Optional<Candidate> faulty() {
-        return Stream.concat(replicas.values().stream(), misconfigured().stream())
+    /** Whether any server has a condition. */
+    public boolean hasFaults() {
+        return view.servers().keySet().stream()
+                .anyMatch(server -> faultOf(server).isPresent());
+    }
+
+    /** A server's most fundamental fault, as its only blocker; empty if it is healthy, or its state is intentional. */
+    Optional<Candidate> faultOf(HostPort server) {
+        return get(server)
                 .filter(each -> each.condition() != Condition.NONE)
-                .findFirst();
+                .map(each -> new Candidate(server, List.of(faults(server).get(0).blocker()), each.condition()))
+                .or(() -> misconfigured().stream()
+                        .filter(each -> each.server().equals(server))
+                        .findFirst());
     }
 
     private List<HostPort> matching(Predicate<Candidate> filter) {
@@ -315,8 +324,7 @@ public final class Candidates {
     private List<Blocker> restrictionsOfServer(HostPort server) {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.policy().noPromote().contains(server)) {
-            blockers.add(new Blocker(
-                    Kind.NO_PROMOTE, "is excluded from promotion (heliograph cluster configure --no-promote)"));
+            blockers.add(new Blocker(Kind.NO_PROMOTE, "is excluded from promotion (--no-promote)"));
         }
         if (cluster.isInMaintenance(server, millis)) {
             blockers.add(new Blocker(

@@ -1,86 +1,67 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
-import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
+import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
-import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.EnumSet;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster's condition as it is shown to the operator. What a failover would do comes from the {@link Readiness} alone.
+ * What the probes of all nodes show about a cluster. {@link Conditions} adds what the log and the readiness know.
  *
+ * @param verdict who the master is, and its condition
  * @param master the master that was published at the time; null if that does not matter
- * @param advice the next step; may be empty
- * @param command a complete command that ends the condition; empty if there is none, or if it could do harm
+ * @param ofMaster the verdict's condition, with advice; null if it has none, or only repeats one of the replicas
+ * @param ofReplicas the faults of the other servers, in the cluster's order
  */
-public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advice, String command) {
+public record Diagnosis(
+        Verdict verdict,
+        @Nullable HostPort master,
+        @Nullable ActiveCondition ofMaster,
+        List<ActiveCondition> ofReplicas) {
 
-    public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, "", "");
+    public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, null, List.of());
 
-    /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
-    private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
-    /** Conditions that matter less than a blocker. */
-    private static final Set<Condition> MINOR = EnumSet.of(
-            Condition.NONE,
-            Condition.DEAD_REPLICA,
-            Condition.REPLICA_PROBE_FAILED,
-            Condition.REPLICATION_STOPPED,
-            Condition.REPLICA_LAGGING,
-            Condition.NO_REPLICA,
-            Condition.FAILOVER_UNAVAILABLE);
+    /** Whether the master is as published, and no server has a fault. */
+    public boolean isHealthy() {
+        return verdict.equals(NONE.verdict) && ofReplicas.isEmpty();
+    }
+
+    /** The same diagnosis without a new master. */
+    public Diagnosis withoutProposal() {
+        return new Diagnosis(
+                new Verdict(null, verdict.condition(), verdict.detail(), verdict.server()),
+                master,
+                ofMaster,
+                ofReplicas);
+    }
+
+    // ---- without probes
 
     /** A condition that no probe has revealed. */
     public static Diagnosis of(RegisteredCluster cluster, Condition condition) {
-        HostPort master = cluster.master().address();
-        return new Diagnosis(Verdict.keep(condition), master, condition.advice(cluster.alias(), master), "");
-    }
-
-    /** For a master that this node has demoted, while it has no quorum. */
-    public static Diagnosis selfFenced(RegisteredCluster cluster, HostPort unconfirmed) {
-        HostPort master = cluster.master().address();
-        return new Diagnosis(
-                new Verdict(
-                        null,
-                        Condition.MASTER_READ_ONLY,
-                        master + " was demoted, because " + selfFencingCause(unconfirmed)),
-                master,
-                "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
-                        + " node has promoted a replica, run "
-                        + Condition.MASTER_READ_ONLY.command(cluster.alias(), master),
+        Verdict verdict = Verdict.keep(condition);
+        return alone(
+                cluster,
+                verdict,
+                Advice.text(condition, cluster.alias(), cluster.master().address()),
                 "");
-    }
-
-    /** For a master that this node, which has no quorum, must demote, but cannot. */
-    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error) {
-        HostPort master = cluster.master().address();
-        return new Diagnosis(
-                new Verdict(
-                        null,
-                        Condition.STALE_WRITABLE_SERVER,
-                        master + " may have been replaced, and this node, which has no quorum, cannot demote it"),
-                master,
-                error,
-                Condition.SPLIT_BRAIN.command(cluster.alias(), master));
-    }
-
-    public static String selfFencingCause(HostPort unconfirmed) {
-        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
     }
 
     /** For a cluster with a running reparent. */
@@ -89,13 +70,57 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
         return of(cluster, isFailover ? Condition.FAILOVER_RUNNING : Condition.SWITCHOVER_RUNNING);
     }
 
+    /** For a master that this node has demoted, while it has no quorum. */
+    public static Diagnosis selfFenced(RegisteredCluster cluster, HostPort unconfirmed) {
+        HostPort master = cluster.master().address();
+        return alone(
+                cluster,
+                new Verdict(
+                        null,
+                        Condition.MASTER_READ_ONLY,
+                        master + " was demoted, because " + selfFencingCause(unconfirmed)),
+                "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
+                        + " node has promoted a replica, run " + Commands.makeWritable(master),
+                "");
+    }
+
+    /** For a master that this node, which has no quorum, must demote, but cannot. */
+    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error) {
+        HostPort master = cluster.master().address();
+        return alone(
+                cluster,
+                new Verdict(
+                        null,
+                        Condition.STALE_WRITABLE_SERVER,
+                        master + " may have been replaced, and this node, which has no quorum, cannot demote it"),
+                error,
+                Commands.makeReadOnly(master));
+    }
+
+    public static String selfFencingCause(HostPort unconfirmed) {
+        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
+    }
+
+    private static Diagnosis alone(RegisteredCluster cluster, Verdict verdict, String advice, String command) {
+        ActiveCondition shown = verdict.condition() == Condition.NONE ? null : shown(verdict, advice, command);
+        return new Diagnosis(verdict, cluster.master().address(), shown, List.of());
+    }
+
+    private static ActiveCondition shown(Verdict verdict, String advice, String command) {
+        return new ActiveCondition(
+                verdict.condition(), verdict.server(), verdict.description() + ": " + advice, command);
+    }
+
+    // ---- from the probes
+
     /**
-     * Adds advice and a command to a verdict.
+     * Adds the faults of the replicas, advice and commands to a verdict.
      *
+     * @param before the last diagnosis. A replica's fault ends only when a newer probe contradicts it, which in a stable cluster can be late
      * @param millis the wall clock, in milliseconds since 1970
      */
-    public static Diagnosis of(RegisteredCluster cluster, Verdict seen, ClusterView view, long millis) {
-        String alias = cluster.alias();
+    public static Diagnosis of(
+            RegisteredCluster cluster, Verdict seen, ClusterView view, Diagnosis before, long millis) {
         HostPort master = cluster.master().address();
         Verdict verdict = seen.condition() == Condition.DEAD_MASTER && cluster.isInMaintenance(master, millis)
                 ? new Verdict(
@@ -104,166 +129,131 @@ public record Diagnosis(Verdict verdict, @Nullable HostPort master, String advic
                         "the master is unreachable, and is in maintenance "
                                 + Blocker.until(cluster.restrictions().pausedUntil(master)))
                 : seen;
-        HostPort server = Objects.requireNonNullElse(verdict.server(), master);
-        if (verdict.server() != null
-                && !cluster.monitoring().orElseThrow().servers().contains(server)) {
-            // check who published it before the nodes log in there
-            return new Diagnosis(
-                    verdict, master, Condition.MASTER_UNMONITORED.advice(alias, server), "heliograph history " + alias);
+        // a fault is relative to the master, which must be one of the servers, and stay
+        boolean isComparable = verdict.masterOrNull() == null && verdict.condition() != Condition.MASTER_UNMONITORED;
+        List<ActiveCondition> ofReplicas = new ArrayList<>();
+        if (isComparable) {
+            Candidates candidates = Candidates.forSwitchover(cluster, view, millis);
+            for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+                boolean isLate = view.get(server).state() == ProbeResult.State.NOT_PROBED
+                        && master.equals(before.master)
+                        && !cluster.isInMaintenance(server, millis);
+                (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, millis))
+                        .filter(fault -> !server.equals(verdict.server()))
+                        .ifPresent(ofReplicas::add);
+            }
         }
+        boolean isSilent = verdict.condition() == Condition.NONE
+                || (verdict.server() == null
+                        && ofReplicas.stream().anyMatch(each -> each.kind() == verdict.condition()));
+        return new Diagnosis(
+                verdict, master, isSilent ? null : explain(cluster, verdict, view, millis), List.copyOf(ofReplicas));
+    }
+
+    private Optional<ActiveCondition> faultOf(HostPort server) {
+        return ofReplicas.stream().filter(each -> server.equals(each.server())).findFirst();
+    }
+
+    private static Optional<ActiveCondition> faultOf(
+            HostPort server, RegisteredCluster cluster, ClusterView view, Candidates candidates, long millis) {
+        boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
+        return divergence(server, cluster, view)
+                .or(() -> candidates
+                        .faultOf(server)
+                        .map(fault -> new Verdict(
+                                null,
+                                fault.condition(),
+                                server + (isFormerMaster ? ", the former master, " : " ") + fault.blocker(),
+                                server)))
+                .map(verdict -> explain(cluster, verdict, view, millis));
+    }
+
+    /** For a server that could not be repointed, because it has errant transactions; empty once it has been rebuilt. */
+    private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        if (!cluster.roles().has(server, Flag.ERRANT)) {
+            return Optional.empty();
+        }
+        HostPort master = cluster.master().address();
+        ServerStatus former = view.get(server).server();
+        ServerStatus current = view.get(master).server();
+        GtidSet errant = former.executed()
+                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
+                .subtract(current.executed())
+                .subtract(former.executed().of(current.id())); // received since the master's last probe
+        boolean isKnown = !errant.isEmpty() && view.isReachable(master);
+        // a receiver that has lost the master says nothing about errant transactions
+        boolean hasRejoined = view.rootOf(server).equals(master)
+                || master.equals(view.get(server).source());
+        if (!isKnown && (hasRejoined || (view.isReachable(server) && view.isReachable(master)))) {
+            return Optional.empty();
+        }
+        String detail = isKnown
+                ? server + " has " + errant.sizeText() + " that " + master + " lacks: " + errant
+                : server + " had errant transactions, and has not rejoined";
+        return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
+    }
+
+    private static ActiveCondition explain(RegisteredCluster cluster, Verdict verdict, ClusterView view, long millis) {
+        String alias = cluster.alias();
+        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
+        HostPort server =
+                Objects.requireNonNullElse(verdict.server(), cluster.master().address());
         Condition condition = verdict.condition();
-        String advice = condition.advice(alias, server);
-        boolean advisesRemoval = condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS;
-        if (advisesRemoval && cluster.monitoring().orElseThrow().servers().size() <= 2) {
+        if (verdict.server() != null && !servers.contains(server)) {
+            // check who published it before the nodes log in there
+            ActiveCondition unmonitored =
+                    shown(verdict, Advice.text(Condition.MASTER_UNMONITORED, alias, server), Commands.history(alias));
+            boolean leadsAway =
+                    condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
+            return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
+        }
+        String advice = Advice.text(condition, alias, server);
+        if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
+                && servers.size() <= 2) {
             advice += " --server REPLACEMENT, because a monitored cluster needs two servers";
         }
-        return new Diagnosis(verdict, master, advice, command(cluster, condition, server, view, millis));
+        return shown(verdict, advice, command(cluster, condition, server, view, millis));
     }
 
     private static String command(
             RegisteredCluster cluster, Condition condition, HostPort server, ClusterView view, long millis) {
-        boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
-        String usual = condition.command(cluster.alias(), server);
+        String alias = cluster.alias();
         ServerStatus status = view.get(server).server();
-        String role = status.id().contains("-") ? "source" : "master"; // only MySQL has a UUID
+        boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
+        String usual = isMySql ? Advice.command(condition, alias, server) : "";
         return switch (condition) {
-            case WRITES_BLOCKED -> Objects.requireNonNull(status.blockedWrites())
-                                    .cause()
-                            == Cause.SEMI_SYNC_ACK
-                    ? cluster.policy().isStrict() && cluster.policy().isLossless()
-                            ? "heliograph cluster configure " + cluster.alias() + " --no-strict"
-                            : Condition.mysql(server, "set global rpl_semi_sync_" + role + "_enabled = 0")
-                    : Condition.DEAD_MASTER.command(cluster.alias(), server);
+            case WRITES_BLOCKED -> unblock(cluster, server, status);
             case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
                     ? usual
                     : Candidates.forSwitchover(cluster, view, millis).eligible().stream()
                             .findFirst()
-                            .map(standby ->
-                                    "psql -h " + standby.host() + " -p " + standby.port() + " -c 'select pg_promote()'")
+                            .map(Commands::promoteStandby)
                             .orElse("");
-            case UNCONFIRMED_PROMOTION -> usual;
-            case MASTER_IN_MAINTENANCE -> "heliograph resume --server " + server;
+            case UNCONFIRMED_PROMOTION -> Commands.publish(cluster, server);
+            case MASTER_IN_MAINTENANCE -> Commands.endMaintenance(server);
+                // after an abort or a restore, the published master can still be a replica
             case MASTER_READ_ONLY -> isMySql && !status.sources().isEmpty()
-                    // after an abort or a restore, the published master can still be a replica
-                    ? Condition.mysql(server, "stop replica; reset replica all; set global read_only = 0")
-                    : isMySql ? usual : "";
-            default -> isMySql ? usual : "";
+                    ? Commands.detachAndMakeWritable(server)
+                    : usual;
+            case REPLICATION_STOPPED -> isMySql && mayRejoin(cluster, server, view)
+                    ? Commands.rejoin(alias, server)
+                    : "";
+            default -> usual;
         };
     }
 
-    /** The same diagnosis without a new master. */
-    public Diagnosis withoutProposal() {
-        return new Diagnosis(
-                new Verdict(null, verdict.condition(), verdict.detail(), verdict.server()), master, advice, command);
+    private static String unblock(RegisteredCluster cluster, HostPort master, ServerStatus status) {
+        if (Objects.requireNonNull(status.blockedWrites()).cause() != Cause.SEMI_SYNC_ACK) {
+            return Commands.failover(cluster.alias());
+        }
+        return cluster.policy().isStrict() && cluster.policy().isLossless()
+                ? Commands.configure(cluster.alias(), "--no-strict")
+                : Commands.disableSemiSync(master, status);
     }
 
-    /**
-     * Combines this diagnosis with what the running reparent waits for, or else with what an automatic failover would do.
-     *
-     * @param revisionAge time since the cluster's revision last changed
-     */
-    public Diagnosis with(
-            RegisteredCluster cluster,
-            @Nullable Blocker waitingFor,
-            @Nullable Readiness readiness,
-            Duration revisionAge) {
-        Condition condition = verdict.condition();
-        Reparent reparent = cluster.reparentOrNull();
-        if (verdict.masterOrNull() != null) {
-            return this;
-        }
-        boolean isFailover = reparent != null && reparent.isFailover();
-        if (waitingFor != null) {
-            return isFailover
-                    ? blocked(Condition.DEAD_MASTER, "the failover is blocked", waitingFor)
-                    : blocked(
-                            condition.severity() == Severity.CRITICAL ? condition : Condition.SWITCHOVER_RUNNING,
-                            "the switchover is blocked",
-                            waitingFor);
-        }
-        if (isFailover && cluster.isDemoting() && revisionAge.compareTo(MAX_FAILOVER) > 0) {
-            return new Diagnosis(
-                    new Verdict(null, Condition.DEAD_MASTER, "the master is unreachable, and its failover is slow"),
-                    master,
-                    "check its timeline, and that the group has a leader",
-                    "");
-        }
-        FailoverPolicy policy = cluster.policy();
-        if (condition == Condition.MASTER_READ_ONLY
-                && policy.isAutomatic()
-                && readiness instanceof Readiness.Blocked blocked) {
-            // making a restarted master writable by hand would leave semi-sync off
-            return blocked.blockers().stream()
-                    .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
-                    .findFirst()
-                    .map(pause -> blocked(condition, "the master is read-only, and stays so", pause))
-                    .orElse(this);
-        }
-        if (condition == Condition.DEAD_MASTER && policy.isAutomatic()) {
-            // the readiness is about another master until the next round
-            Readiness current = cluster.master().address().equals(master) ? readiness : null;
-            if (current instanceof Readiness.Blocked blocked) {
-                return blocked(
-                        condition,
-                        "the master is unreachable, and automatic failover is blocked",
-                        blocked.blockers().get(0));
-            }
-            long delay = policy.timing().delayMillis();
-            String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
-                    ? " starts when the master has been dead for " + DataLoss.seconds(delay)
-                    : " is starting";
-            return new Diagnosis(
-                    verdict,
-                    master,
-                    current instanceof Readiness.Ready ready
-                            ? "an automatic failover to " + ready.candidate() + start
-                            : "automatic failover is on",
-                    "");
-        }
-        if (policy.isAutomatic() && MINOR.contains(condition) && readiness instanceof Readiness.Blocked blocked) {
-            Blocker first = blocked.blockers().get(0);
-            return first.message().startsWith("automatic failover is ")
-                    ? new Diagnosis(
-                            new Verdict(null, Condition.FAILOVER_UNAVAILABLE, first.message()),
-                            master,
-                            "",
-                            first.command())
-                    : blocked(Condition.FAILOVER_UNAVAILABLE, "automatic failover is unavailable", first);
-        }
-        if (condition == Condition.NONE && readiness instanceof Readiness.Ready ready) {
-            return ready.warnings().stream()
-                    .filter(warning -> warning.startsWith(MissingPrivileges.PREFIX))
-                    .findFirst()
-                    .map(warning -> blocked(
-                            Condition.FAILOVER_UNAVAILABLE,
-                            "an automatic failover could not fence or repoint every server",
-                            new Blocker(Blocker.Kind.MISSING_PRIVILEGES, warning)))
-                    .orElse(this);
-        }
-        return this;
-    }
-
-    private Diagnosis blocked(Condition condition, String symptom, Blocker blocker) {
-        return new Diagnosis(
-                new Verdict(null, condition, symptom, blocker.server()), master, blocker.message(), blocker.command());
-    }
-
-    /**
-     * @param before the cluster's last status; null for none
-     */
-    public ClusterStatus status(
-            String alias, @Nullable Readiness readiness, @Nullable ClusterStatus before, Instant now) {
-        Condition condition = verdict.condition();
-        HostPort proposal = verdict.masterOrNull();
-        boolean isHealthy = condition == Condition.NONE;
-        return new ClusterStatus(
-                condition,
-                isHealthy ? Instant.EPOCH : before != null && before.condition() == condition ? before.since() : now,
-                proposal == null
-                        ? verdict.description() + (advice.isEmpty() ? "" : ": " + advice)
-                        : proposal + " is the new master" + (isHealthy ? "" : "; " + condition.description()),
-                isHealthy || !command.isEmpty() ? command : "heliograph cluster show " + alias,
-                proposal,
-                readiness);
+    private static boolean mayRejoin(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        return view.get(server).source() == null
+                && !cluster.roles().has(server, Flag.REJOIN)
+                && RejoinCheck.blocker(cluster, view, server).isEmpty();
     }
 }

@@ -5,6 +5,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -124,7 +125,7 @@ final class Failover {
                                 : Round.await(
                                         master,
                                         "no longer counts as dead, but the leader cannot query it",
-                                        "heliograph abort " + cluster.alias()));
+                                        Commands.abort(cluster.alias())));
     }
 
     /** For a master that the operator replaces although it responds, for example because its commits hang. */
@@ -538,11 +539,11 @@ final class Failover {
     }
 
     private List<Action> await(HostPort server, String text) {
-        return Round.await(server, text, isForced() ? "" : Replicas.force(cluster));
+        return Round.await(server, text, isForced() ? "" : Commands.forceFailover(cluster.alias(), null));
     }
 
     private String force(HostPort candidate) {
-        return "heliograph failover " + cluster.alias() + " --candidate " + candidate + " --force";
+        return Commands.forceFailover(cluster.alias(), candidate);
     }
 
     private String forceAnyReplica() {
@@ -552,6 +553,6 @@ final class Failover {
     }
 
     private String abortIfMasterIsBack() {
-        return round.isReachable(master) ? "heliograph abort " + cluster.alias() : "";
+        return round.isReachable(master) ? Commands.abort(cluster.alias()) : "";
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -130,15 +131,15 @@ public final class Hooks {
         // the command names the candidate, unless it is provisional, or would be refused by now
         boolean isChosen = (!isVeto || !reparent.to().equals(reparent.from()))
                 && round.candidates().canBeForced(Objects.requireNonNull(run.newMaster()));
-        String target = alias + (isChosen ? " --candidate " + run.newMaster() : "");
+        HostPort candidate = isChosen ? run.newMaster() : null;
         if (!reparent.isFailover()) {
             return round.rollBack(problem + "; fix the hook, "
-                    + (isVeto ? "or run" : "and run") + " heliograph switchover " + target
+                    + (isVeto ? "or run" : "and run") + " " + Commands.switchover(alias, candidate)
                     + (isVeto ? " --ignore hook-veto" : ""));
         }
         List<Action> actions = new ArrayList<>();
         actions.add(new Action.Wait(
-                new Blocker(Blocker.Kind.HOOK_VETO, null, problem, "heliograph failover " + target + " --force")));
+                new Blocker(Blocker.Kind.HOOK_VETO, null, problem, Commands.forceFailover(alias, candidate))));
         if (round.now().monotonic().isAfter(result.ended.plus(RETRY_INTERVAL))) {
             actions.add(run);
         }

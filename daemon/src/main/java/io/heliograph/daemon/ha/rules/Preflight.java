@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -82,9 +83,7 @@ public final class Preflight {
     private void check(@Nullable HostPort to) {
         if (cluster.isDemoting()
                 && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
-            block(
-                    Kind.SWITCHOVER_RUNNING,
-                    "a switchover is already running; see heliograph cluster show " + cluster.alias());
+            block(Kind.SWITCHOVER_RUNNING, "a switchover is already running; see " + Commands.show(cluster.alias()));
         }
         if (request.isFailover()) {
             checkMasterForFailover();
@@ -123,12 +122,12 @@ public final class Preflight {
     /** The forced failover that would have a candidate; empty if there is none. It overrides more for a server that it names. */
     private String forceCommand() {
         if (!candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()) {
-            return Replicas.force(cluster);
+            return Commands.forceFailover(cluster.alias(), null);
         }
         return candidates.all().stream()
                 .filter(each -> candidates.canBeForced(each.server()) && !each.has(Kind.NO_PROMOTE))
                 .findFirst()
-                .map(each -> "heliograph failover " + cluster.alias() + " --candidate " + each.server() + " --force")
+                .map(each -> Commands.forceFailover(cluster.alias(), each.server()))
                 .orElse("");
     }
 
@@ -150,7 +149,7 @@ public final class Preflight {
 
     private void checkMasterForSwitchover() {
         String master = "the master " + from;
-        String failover = "run heliograph failover " + cluster.alias();
+        String failover = "run " + Commands.failover(cluster.alias());
         if (outcome(from).state() == Outcome.State.ERROR) {
             blockProbeFailed(from);
         } else if (!statuses.containsKey(from)) {
@@ -175,8 +174,8 @@ public final class Preflight {
         if (isWritable && blockedWrites() == null && !cluster.isDemoting()) {
             block(
                     Kind.MASTER_REACHABLE,
-                    (hasError ? error : "the master " + from + " is reachable") + "; run heliograph switchover "
-                            + cluster.alias() + ", or shut the master down first");
+                    (hasError ? error : "the master " + from + " is reachable") + "; run "
+                            + Commands.switchover(cluster.alias(), null) + ", or shut the master down first");
         } else if (hasError) {
             block(Kind.POSSIBLE_DATA_LOSS, error + ", so that it cannot be fenced: shut it down first");
         }
@@ -222,8 +221,8 @@ public final class Preflight {
         if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
             block(
                     Kind.IDENTITY_CHANGED,
-                    server + " has other data than before: to accept it, run heliograph acknowledge " + cluster.alias()
-                            + " --server " + server);
+                    server + " has other data than before: to accept it, run "
+                            + Commands.acceptServer(cluster.alias(), server));
         }
         if (!server.equals(to)) {
             status.replicationBlockers().forEach(reason -> block(Kind.REPLICATION_SETTINGS, server + " " + reason));
@@ -240,7 +239,11 @@ public final class Preflight {
         boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
         Replicas.rival(cluster, view, server -> false)
                 .map(rival -> rival.command().isEmpty() && mayReplaceMaster
-                        ? new Blocker(rival.kind(), rival.server(), rival.message(), Replicas.force(cluster))
+                        ? new Blocker(
+                                rival.kind(),
+                                rival.server(),
+                                rival.message(),
+                                Commands.forceFailover(cluster.alias(), null))
                         : rival)
                 .ifPresent(blockers::add);
         // the CLI names the best candidate, too, once the operator has confirmed it
@@ -263,7 +266,7 @@ public final class Preflight {
                         server,
                         server + " has transactions that " + to + " lacks"
                                 + (isBest ? ", and cannot pass them on" : ""),
-                        "heliograph failover " + cluster.alias() + " --candidate " + to + " --force"));
+                        Commands.forceFailover(cluster.alias(), to)));
             }
         }
     }

@@ -5,6 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -52,7 +53,7 @@ final class Promotion {
     private List<Action> awaitMaster() {
         return round.isReachable(master)
                 ? List.of()
-                : Round.await(master, "is published, but unreachable", Replicas.force(cluster));
+                : Round.await(master, "is published, but unreachable", Commands.forceFailover(cluster.alias(), null));
     }
 
     private List<Action> finishPromotion() {

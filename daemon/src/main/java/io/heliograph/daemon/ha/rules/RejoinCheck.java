@@ -2,10 +2,10 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -40,15 +40,12 @@ public final class RejoinCheck {
                     Kind.IDENTITY_CHANGED,
                     server,
                     server + " has other data than before, which you must accept first",
-                    "heliograph acknowledge " + cluster.alias() + " --server " + server));
+                    Commands.acceptServer(cluster.alias(), server)));
         } else if (!probe.isReachable()) {
             return blocker(Kind.PROBE_FAILED, server, "cannot be probed: " + probe.note());
         } else if (probe.writable()) {
-            return Optional.of(new Blocker(
-                    Kind.SPLIT_BRAIN,
-                    server,
-                    server + " is writable",
-                    Condition.SPLIT_BRAIN.command(cluster.alias(), server)));
+            return Optional.of(
+                    new Blocker(Kind.SPLIT_BRAIN, server, server + " is writable", Commands.makeReadOnly(server)));
         } else if (probe.isConnected()) {
             return blocker(Kind.WRONG_SOURCE, server, "already replicates from " + probe.source());
         } else if (!status.replicationBlockers().isEmpty()) {

@@ -7,6 +7,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -235,18 +236,15 @@ public final class Replicas {
                             && view.results().allMatch(other -> contains(rival, other));
                     ProbeResult master = view.get(cluster.master().address());
                     // no failover replaces a working master: the operator must make one of the two read-only
-                    String otherwise = master.writable() && !cluster.isDemoting() ? "" : force(cluster);
+                    String otherwise = master.writable() && !cluster.isDemoting()
+                            ? ""
+                            : Commands.forceFailover(cluster.alias(), null);
                     return new Blocker(
                             Blocker.Kind.SPLIT_BRAIN,
                             server,
                             server + " is writable, but is not the published master",
-                            isComplete ? "heliograph publish " + cluster.alias() + " " + server : otherwise);
+                            isComplete ? Commands.publish(cluster, server) : otherwise);
                 });
-    }
-
-    /** The command that promotes the best replica, whatever is lost. */
-    static String force(RegisteredCluster cluster) {
-        return "heliograph failover " + cluster.alias() + " --force";
     }
 
     /** Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}. */

@@ -63,7 +63,12 @@ public final class SelfFence {
      * @param lastQuorum the last round with a leader; null if there has been none since this node started
      * @param watchingSince since when this node probes the replicas often
      */
-    public SelfFence(RegisteredCluster cluster, ClusterView view, @Nullable NodeContact lastQuorum, Moment watchingSince, Moment now) {
+    public SelfFence(
+            RegisteredCluster cluster,
+            ClusterView view,
+            @Nullable NodeContact lastQuorum,
+            Moment watchingSince,
+            Moment now) {
         notBefore = lastQuorum == null ? now.plus(RECONNECT_TIME) : watchingSince.plus(RESPONSE_TIME);
         // a failover stops the receivers of promotable replicas
         if (lastQuorum != null && !cluster.isDemoting()) {

@@ -4,6 +4,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -123,6 +124,6 @@ final class Switchover {
     }
 
     private String abort() {
-        return "heliograph abort " + round.cluster().alias();
+        return Commands.abort(round.cluster().alias());
     }
 }

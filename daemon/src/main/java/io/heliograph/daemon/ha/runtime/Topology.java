@@ -9,7 +9,6 @@ import io.heliograph.daemon.ha.control.Event;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -125,7 +124,7 @@ public final class Topology implements AutoCloseable {
     /** The monitored clusters that have a condition, by alias. */
     public Map<String, ClusterStatus> conditions() {
         Map<String, ClusterStatus> conditions = new HashMap<>(environment.statuses());
-        conditions.values().removeIf(status -> status.condition() == Condition.NONE);
+        conditions.values().removeIf(status -> status.conditions().isEmpty());
         return conditions;
     }
 

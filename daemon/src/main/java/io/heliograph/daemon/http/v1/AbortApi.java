@@ -5,7 +5,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -122,11 +122,10 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
             return master + " accepts writes; repoint and start any replica that does not replicate from it";
         } else if (probe.source() != null) {
             return master + " is published, but is still a replica; when it has applied its relay log, run "
-                    + Condition.mysql(master, "stop replica; reset replica all; set global read_only = 0");
+                    + Commands.detachAndMakeWritable(master);
         }
         return probe.isReachable()
-                ? "no server accepts writes; to keep the master, run "
-                        + Condition.MASTER_READ_ONLY.command(alias, master)
+                ? "no server accepts writes; to keep the master, run " + Commands.makeWritable(master)
                 : "no reachable server accepts writes; start " + master
                         + ", or make sure that it is down and run heliograph failover " + alias;
     }

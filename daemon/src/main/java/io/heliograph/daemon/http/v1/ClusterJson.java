@@ -10,7 +10,9 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -27,6 +29,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}. */
@@ -48,16 +51,22 @@ public record ClusterJson(LocalNode node, Topology topology) {
         return json;
     }
 
-    /** Adds {@code blank} and, for a monitored cluster, its condition and settings. */
+    /** Adds {@code blank} and, for a monitored cluster, its conditions, a summary of the worst one, and its settings. */
     void addState(RegisteredCluster cluster, ObjectNode json) {
+        addState(cluster, topology.status(cluster.alias()), json);
+    }
+
+    /** For a response that shows more of the same status. */
+    void addState(RegisteredCluster cluster, Optional<ClusterStatus> shown, ObjectNode json) {
         boolean isBlank = node.state().isBlank(cluster);
         json.put("blank", isBlank);
-        topology.status(cluster.alias()).ifPresent(status -> {
+        shown.ifPresent(status -> {
             json.put("condition", status.condition().text());
-            json.put("severity", status.condition().severity().text());
-            json.put("since", status.since().toString());
+            json.put("severity", status.worst().severity().text());
+            json.put("since", status.worst().since().toString());
             json.put("message", status.message());
             json.put("command", status.command());
+            json.set("conditions", Json.list(status.conditions(), ClusterJson::condition));
             json.put("proposal", Objects.toString(status.proposal(), null));
             json.set("readiness", readiness(cluster, status.readiness()));
         });
@@ -65,6 +74,16 @@ public record ClusterJson(LocalNode node, Topology topology) {
             json.put("severity", Condition.Severity.CRITICAL.text());
         }
         cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(cluster, settings)));
+    }
+
+    private static ObjectNode condition(ActiveCondition condition) {
+        return Json.object()
+                .put("name", condition.kind().text())
+                .put("server", Objects.toString(condition.server(), null))
+                .put("severity", condition.severity().text())
+                .put("since", condition.since().toString())
+                .put("message", condition.message())
+                .put("command", condition.command());
     }
 
     /** The fields of the schema {@code Monitoring} that an operator configures. */

@@ -3,6 +3,8 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
@@ -83,6 +85,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     private enum Kind {
         NO_MASTER("has no working master", "have no working master"),
         NO_LEADER("has no leader", "have no leader"),
+        ONLY_COPY("can lose writes", "can lose writes"),
         BLANKED("has no masters", "have no masters"),
         RESTORE_CONFLICT("needs a decision", "need a decision"),
         FENCED("gets no new masters", "get no new masters"),
@@ -213,30 +216,37 @@ record Headline(Statement worst, String others, List<Statement> problems) {
 
     private static void add(Cluster cluster, List<Problem> problems) {
         String alias = cluster.alias();
-        ClusterStatus status = cluster.status()
-                .filter(each -> each.condition() != Condition.NONE)
-                .orElse(null);
-        Condition condition = status == null ? Condition.NONE : status.condition();
-        Severity severity = cluster.isBlank() ? Severity.CRITICAL : condition.severity();
-        if (severity == Severity.OK) {
+        List<Problem> own = cluster.status().stream()
+                .flatMap(status -> status.conditions().stream())
+                .filter(each -> each.severity() != Severity.OK)
+                .map(each -> new Problem(kindOf(each), each.severity(), alias, each.message(), each.command()))
+                .toList();
+        problems.addAll(own);
+        if (cluster.isBlank() && own.stream().noneMatch(each -> each.kind == Kind.NO_MASTER)) {
+            problems.add(new Problem(
+                    Kind.NO_MASTER,
+                    Severity.CRITICAL,
+                    alias,
+                    "its keys are empty until a master is published",
+                    Commands.show(alias)));
+        } else if (own.isEmpty()
+                && cluster.isAutomatic()
+                && !(cluster.status().map(ClusterStatus::readiness).orElse(null) instanceof Readiness.Ready)) {
             // a blocker is a condition, but this node may have no assessment
-            if (cluster.isAutomatic()
-                    && !(cluster.status().map(ClusterStatus::readiness).orElse(null) instanceof Readiness.Ready)) {
-                problems.add(new Problem(
-                        Kind.CONDITION,
-                        Severity.WARNING,
-                        alias,
-                        "this node cannot confirm that its automatic failover is ready",
-                        "heliograph cluster show " + alias));
-            }
-            return;
+            problems.add(new Problem(
+                    Kind.CONDITION,
+                    Severity.WARNING,
+                    alias,
+                    "this node cannot confirm that its automatic failover is ready",
+                    Commands.show(alias)));
         }
-        problems.add(new Problem(
-                severity == Severity.CRITICAL ? Kind.NO_MASTER : Kind.CONDITION,
-                severity,
-                alias,
-                status == null ? "its keys are empty until a master is published" : status.message(),
-                status == null ? "heliograph cluster show " + alias : status.command()));
+    }
+
+    private static Kind kindOf(ActiveCondition condition) {
+        if (condition.kind() == Condition.COMMITTING_ALONE) {
+            return Kind.ONLY_COPY;
+        }
+        return condition.severity() == Severity.CRITICAL ? Kind.NO_MASTER : Kind.CONDITION;
     }
 
     private static void add(JsonNode node, List<Problem> problems) {

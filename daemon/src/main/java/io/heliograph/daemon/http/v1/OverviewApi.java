@@ -230,7 +230,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         RegisteredCluster cluster = row.cluster();
         HostPort master = cluster.master().address();
         Monitoring monitoring = cluster.monitoringOrNull();
-        ClusterStatus status = topology.status(cluster.alias()).orElse(null);
+        Headline.Cluster shown = Headline.Cluster.of(cluster, node, topology);
+        ClusterStatus status = shown.status().orElse(null);
         List<Integer> knownLags = lags.getOrDefault(cluster.alias(), Map.of()).values().stream()
                 .filter(seconds -> seconds >= 0)
                 .toList();
@@ -251,8 +252,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 .put(
                         "lagSeconds",
                         knownLags.stream().max(Comparator.naturalOrder()).orElse(null));
-        json.set("health", health(row, status).json());
-        json.set("failover", failover(cluster, status).json());
+        json.set("health", health(shown).json());
+        json.set("failover", failover(shown).json());
         ArrayNode delivery = json.putArray("delivery");
         for (Member member : members) {
             ArrayNode stores = Json.array();
@@ -272,13 +273,16 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         return json;
     }
 
-    private Verdict health(Row row, @Nullable ClusterStatus status) {
+    static Verdict health(Headline.Cluster cluster) {
+        ClusterStatus status = cluster.status().orElse(null);
+        Severity severity = Headline.severityOf(cluster);
         if (status != null && status.condition() != Condition.NONE) {
-            return new Verdict(row.severity(), status.condition().text());
-        } else if (row.severity() != Severity.OK) {
-            return new Verdict(row.severity(), node.state().isBlank(row.cluster()) ? "keys are empty" : "unknown");
+            return new Verdict(severity, status.condition().text());
+        } else if (severity != Severity.OK) {
+            return new Verdict(severity, cluster.isBlank() ? "keys are empty" : "unknown");
         }
         if (status == null) {
+
             return new Verdict(null, "not monitored");
         }
         return status.equals(ClusterStatus.INITIAL)
@@ -286,9 +290,9 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 : new Verdict(Severity.OK, "healthy");
     }
 
-    private static Verdict failover(RegisteredCluster cluster, @Nullable ClusterStatus status) {
-        Readiness readiness = status == null ? null : status.readiness();
-        if (!cluster.policy().isAutomatic()) {
+    static Verdict failover(Headline.Cluster cluster) {
+        Readiness readiness = cluster.status().map(ClusterStatus::readiness).orElse(null);
+        if (!cluster.isAutomatic()) {
             return new Verdict(null, "off");
         } else if (readiness instanceof Readiness.Blocked blocked) {
             return new Verdict(

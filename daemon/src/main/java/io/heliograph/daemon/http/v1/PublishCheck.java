@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -53,20 +54,37 @@ public final class PublishCheck {
     }
 
     /**
-     * Blocks for a few seconds at most. A server that is not monitored passes unprobed: the nodes log in only where an administrator has
+     * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an administrator has
      * named the server.
      * @return warnings for the operator
-     * @throws HttpProblem 409 if the server is read-only, or a majority of the voters cannot reach it
+     * @throws HttpProblem 409 if the server is read-only or a replaced master, if a majority of the voters cannot reach it, or if it is not
+     *     monitored while the published master accepts writes
      */
     List<String> check(String alias, HostPort master) {
         HostPort server = monitoring(alias)
                 .flatMap(monitoring -> service.findServer(master, monitoring.servers()))
                 .orElse(null);
+        RegisteredCluster cluster = node.state()
+                .clusters()
+                .get(alias)
+                .filter(each -> each.monitoring().isPresent())
+                .orElse(null);
+        if (cluster == null) {
+            return List.of();
+        }
         if (server == null) {
-            return monitoring(alias).isEmpty()
-                    ? List.of()
-                    : List.of(master + " is not a monitored server of " + alias
-                            + ", and was published without a probe; if it is mistyped, publish the right one");
+            HostPort current = cluster.master().address();
+            if (!master.equals(current) && topology.view(cluster).get(current).writable()) {
+                throw HttpProblem.conflict(master + " is not a monitored server of " + alias + ", whose master "
+                        + current + " accepts writes; check the address; to publish it anyway, add --force");
+            }
+            return List.of(master + " is not a monitored server of " + alias
+                    + ", and was published without a probe; if it is mistyped, publish the right one");
+        }
+        if (cluster.roles().has(server, RoleState.Flag.REPLACED)) {
+            throw HttpProblem.conflict(
+                    master
+                            + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force");
         }
         Map<GroupMember, Optional<Finding>> findings = query.broadcastToResponsive(
                         new Target(alias, server), QUERY_TIMEOUT)

@@ -147,8 +147,8 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         boolean isPublished = cluster.master().address().equals(topology.canonical(alias, master))
                 && !node.state().isBlank(cluster)
                 && topology.status(alias)
-                        .filter(status -> status.condition() == Condition.IDENTITY_CHANGED
-                                || status.condition() == Condition.MISSING_TRANSACTIONS)
+                        .filter(status ->
+                                status.has(Condition.IDENTITY_CHANGED) || status.has(Condition.MISSING_TRANSACTIONS))
                         .isEmpty();
         return isPublished || (generation > 0 && generation < cluster.generation());
     }
@@ -162,7 +162,10 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         return topology.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
             json.put("master", cluster.master().address().toString());
-            new ClusterJson(node, topology).addState(cluster, json);
+            Headline.Cluster shown = Headline.Cluster.of(cluster, node, topology);
+            new ClusterJson(node, topology).addState(cluster, shown.status(), json);
+            json.set("health", OverviewApi.health(shown).json());
+            json.set("failover", OverviewApi.failover(shown).json());
             ClusterJson.addOperation(cluster, json);
             Map<String, Map<HostPort, ProbeResult>> byNode = new LinkedHashMap<>();
             reports.forEach((member, report) ->

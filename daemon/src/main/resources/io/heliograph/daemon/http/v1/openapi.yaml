@@ -886,7 +886,8 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
-        condition: { type: string, description: "If the cluster is monitored; none if its master is published." }
+        conditions: { $ref: "#/components/schemas/Conditions" }
+        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since, message and command describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
         message: { type: string, description: "The symptom and the next step." }
@@ -1073,7 +1074,10 @@ components:
       type: object
       properties:
         master: { $ref: "#/components/schemas/HostPort" }
-        condition: { type: string }
+        health: { $ref: "#/components/schemas/Verdict" }
+        failover: { $ref: "#/components/schemas/Verdict" }
+        conditions: { $ref: "#/components/schemas/Conditions" }
+        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since, message and command describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
         message: { type: string, description: "The symptom and the next step." }
@@ -1104,8 +1108,22 @@ components:
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
-      required: [master, condition, severity, since, message, command, proposal, blank, monitoring, readiness, servers]
+      required: [master, health, failover, conditions, condition, severity, since, message, command, proposal, blank, monitoring, readiness, servers]
       additionalProperties: false
+    Conditions:
+      description: All that is wrong with a monitored cluster, causes before their consequences.
+      type: array
+      items:
+        type: object
+        properties:
+          name: { type: string }
+          server: { description: "The server that it is about; null for the master, or the whole cluster.", type: [string, "null"] }
+          severity: { $ref: "#/components/schemas/Severity" }
+          since: { type: string, format: date-time }
+          message: { type: string, description: "The symptom and the next step." }
+          command: { $ref: "#/components/schemas/Command" }
+        required: [name, server, severity, since, message, command]
+        additionalProperties: false
     Operation:
       description: The last switchover or failover, unless another master was published since.
       type: object

@@ -19,7 +19,6 @@ import io.heliograph.net.HostPort;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
@@ -177,9 +176,8 @@ class CandidatesTest {
                     null,
                     FailoverRestrictions.NONE);
             assertThat(Candidates.forSwitchover(cluster, Replicas.view(cluster, view), 0)
-                            .faulty()
-                            .map(Candidate::condition))
-                    .isEqualTo(policy.isAutomatic() ? Optional.of(Condition.FAILOVER_UNAVAILABLE) : Optional.empty());
+                            .hasFaults())
+                    .isEqualTo(policy.isAutomatic());
         }
     }
 }

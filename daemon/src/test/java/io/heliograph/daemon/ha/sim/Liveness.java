@@ -232,7 +232,7 @@ final class Liveness {
 
     /** Some clusters have no replica that could be promoted. */
     private boolean isAcceptable(ClusterStatus status) {
-        return status.condition() == Condition.NONE
+        return status.conditions().stream().allMatch(each -> each.kind() == Condition.ACKS_AT_STARTUP)
                 || (status.readiness() instanceof Readiness.Blocked blocked
                         && blocked.blockers().stream()
                                 .allMatch(each -> each.kind() == Blocker.Kind.NO_CANDIDATE

@@ -47,7 +47,9 @@ abstract class Scenario {
     }
 
     void runShownCommand() {
-        sim.check(sim.operator.run(sim.status().command()), "the command does not work: " + sim.status());
+        sim.check(
+                sim.status().conditions().stream().anyMatch(each -> sim.operator.run(each.command())),
+                "the command does not work: " + sim.status());
     }
 
     void expectMaster(SimServer server) {

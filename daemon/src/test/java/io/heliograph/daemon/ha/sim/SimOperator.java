@@ -10,6 +10,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -31,6 +32,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The operator. A command line becomes the Raft command that the API would append, or a statement on a server. */
@@ -176,10 +178,17 @@ final class SimOperator {
 
     // ---- command lines
 
-    /** Runs the command that the status shows, or else the one in its message. If that is refused, does what the refusal says. */
+    /** Follows the first condition that has a command which is accepted, the worst first. */
     boolean follow(ClusterStatus status) {
-        Matcher inMessage = ACKNOWLEDGE.matcher(status.message());
-        String command = inMessage.find() ? inMessage.group() : status.command();
+        return Stream.concat(Stream.of(status.worst()), status.conditions().stream())
+                .distinct()
+                .anyMatch(this::follow);
+    }
+
+    /** Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says. */
+    private boolean follow(ActiveCondition condition) {
+        Matcher inMessage = ACKNOWLEDGE.matcher(condition.message());
+        String command = inMessage.find() ? inMessage.group() : condition.command();
         refusal = List.of();
         if (run(command)) {
             return true;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -16,7 +17,6 @@ import io.heliograph.daemon.http.v1.Headline.Cluster;
 import io.heliograph.daemon.http.v1.Headline.Statement;
 import io.heliograph.daemon.notify.Problems;
 import io.heliograph.net.HostPort;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,17 +63,14 @@ class HeadlineTest {
     }
 
     private static Cluster cluster(String alias, Condition condition) {
-        return new Cluster(
-                alias,
-                false,
-                false,
-                Optional.of(new ClusterStatus(
-                        condition,
-                        Instant.EPOCH,
-                        condition.description() + ": " + condition.advice(),
-                        "heliograph cluster show " + alias,
-                        null,
-                        null)));
+        return new Cluster(alias, false, false, Optional.of(new ClusterStatus(only(condition, alias), null, null)));
+    }
+
+    private static List<ActiveCondition> only(Condition condition, String alias) {
+        return condition == Condition.NONE
+                ? List.of()
+                : List.of(new ActiveCondition(
+                        condition, null, condition.description(), "heliograph cluster show " + alias));
     }
 
     private Statement worst() {
@@ -100,7 +97,7 @@ class HeadlineTest {
                         "orders",
                         false,
                         true,
-                        Optional.of(new ClusterStatus(condition, Instant.EPOCH, "", "", null, readiness))));
+                        Optional.of(new ClusterStatus(only(condition, "orders"), null, readiness))));
     }
 
     @Test
@@ -128,6 +125,19 @@ class HeadlineTest {
         automatic(Condition.NONE, PAUSED);
         clusters.set(0, new Cluster("orders", false, false, clusters.get(0).status()));
         assertThat(worst().severity()).isEqualTo(Severity.OK);
+    }
+
+    @Test
+    void when_a_cluster_has_several_conditions_then_each_is_a_problem_and_the_worst_leads() {
+        List<ActiveCondition> all = List.of(
+                only(Condition.DEAD_REPLICA, "orders").get(0),
+                only(Condition.COMMITTING_ALONE, "orders").get(0));
+        clusters.set(0, new Cluster("orders", false, true, Optional.of(new ClusterStatus(all, null, PAUSED))));
+
+        expect(Severity.CRITICAL, "orders can lose writes");
+        assertThat(Headline.of(nodes, clusters).problems())
+                .extracting(Statement::severity)
+                .containsExactly(Severity.CRITICAL, Severity.WARNING);
     }
 
     @Test

@@ -1,7 +1,8 @@
-package io.heliograph.daemon.ha.model;
+package io.heliograph.daemon.ha.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -25,7 +26,8 @@ class OnCallTest {
                 .filter(condition -> condition.severity() != Severity.OK)
                 .sorted(Comparator.comparing(Condition::severity).reversed())
                 .map(condition -> "| " + condition.description() + " | `" + condition.text() + "` | "
-                        + condition.severity().text() + " | " + condition.advice("orders", HostPort.parse("db2:3306"))
+                        + condition.severity().text() + " | "
+                        + Advice.text(condition, "orders", HostPort.parse("db2:3306"))
                         + " | `" + command(condition)
                         + "` |\n")
                 .collect(Collectors.joining(
@@ -39,7 +41,7 @@ class OnCallTest {
     }
 
     private static String command(Condition condition) {
-        String usual = condition.command("orders", HostPort.parse("db2:3306"));
+        String usual = Advice.command(condition, "orders", HostPort.parse("db2:3306"));
         return usual.isEmpty() ? "heliograph cluster show orders" : usual;
     }
 }

@@ -8,6 +8,7 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -26,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How a condition, the readiness and a running reparent make one status. */
-class DiagnosisTest {
+/** How a condition, the readiness and a running reparent make a list of conditions. */
+class ConditionsTest {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");
     private static final HostPort DB2 = HostPort.parse("db2:3306");
@@ -38,7 +39,7 @@ class DiagnosisTest {
     private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0, List.of());
     private static final ClusterView VIEW = ClusterView.of(ClusterView.Basis.MAJORITY, List.of(), Map.of());
 
-    private static RegisteredCluster cluster(HostPort master, FailoverPolicy policy, Reparent.@Nullable Kind running) {
+    private static RegisteredCluster cluster(HostPort master, FailoverPolicy policy, @Nullable Reparent running) {
         return new RegisteredCluster(
                 "orders",
                 DB1,
@@ -48,22 +49,30 @@ class DiagnosisTest {
                 0,
                 new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2), List.of()),
                 policy,
-                running == null ? null : Reparent.of(running, DB1, DB2, Reparent.Baseline.NONE, ""),
+                running,
                 FailoverRestrictions.NONE);
     }
 
     private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {
         RegisteredCluster cluster = cluster(DB1, policy, null);
-        return Diagnosis.of(cluster, Verdict.keep(condition), VIEW, 0)
-                .with(cluster, null, readiness, Duration.ZERO)
-                .status("orders", readiness, null, Instant.EPOCH);
+        return status(cluster, Diagnosis.of(cluster, Verdict.keep(condition), VIEW, Diagnosis.NONE, 0), readiness, 0);
+    }
+
+    private static ClusterStatus status(
+            RegisteredCluster cluster, Diagnosis diagnosis, Readiness readiness, int seconds) {
+        return new Conditions(cluster, diagnosis, readiness, List.of(), Duration.ofSeconds(seconds))
+                .status(ClusterStatus.INITIAL, Instant.EPOCH);
     }
 
     private static ClusterStatus running(Reparent.Kind kind, @Nullable Blocker waitingFor, int seconds) {
-        RegisteredCluster cluster = cluster(DB1, AUTOMATIC, kind);
-        return Diagnosis.running(cluster)
-                .with(cluster, waitingFor, BLOCKED, Duration.ofSeconds(seconds))
-                .status("orders", BLOCKED, null, Instant.EPOCH);
+        Reparent reparent = Reparent.of(kind, DB1, DB2, Reparent.Baseline.NONE, "");
+        RegisteredCluster cluster = cluster(
+                DB1,
+                AUTOMATIC,
+                waitingFor == null
+                        ? reparent
+                        : reparent.with(reparent.progress().withWait(waitingFor.toWait())));
+        return status(cluster, Diagnosis.running(cluster), BLOCKED, seconds);
     }
 
     private static void assertShowsFirstBlocker(ClusterStatus status, Condition condition) {
@@ -73,12 +82,16 @@ class DiagnosisTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"NONE", "DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
-    void when_automatic_failover_is_blocked_then_that_outranks_a_minor_condition(Condition condition) {
-        assertShowsFirstBlocker(status(condition, AUTOMATIC, BLOCKED), Condition.FAILOVER_UNAVAILABLE);
+    @EnumSource(names = {"DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
+    void when_a_cluster_is_paused_and_in_cooldown_then_both_follow_their_cause(Condition condition) {
+        ClusterStatus status = status(condition, AUTOMATIC, BLOCKED);
 
-        assertThat(status(condition, AUTOMATIC, READY).condition()).isEqualTo(condition);
-        assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).condition()).isEqualTo(condition);
+        assertThat(status.conditions())
+                .extracting(ActiveCondition::kind)
+                .containsExactly(condition, Condition.FAILOVER_UNAVAILABLE, Condition.FAILOVER_UNAVAILABLE);
+        assertThat(status.conditions().get(1).command()).isEqualTo(FIRST.command());
+        assertThat(status(condition, AUTOMATIC, READY).conditions()).hasSize(1);
+        assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).conditions()).hasSize(1);
     }
 
     @ParameterizedTest
@@ -105,8 +118,7 @@ class DiagnosisTest {
     @Test
     void when_a_dead_master_has_just_been_replaced_then_no_failover_of_its_successor_is_announced() {
         Diagnosis old = Diagnosis.of(cluster(DB1, AUTOMATIC, null), Condition.DEAD_MASTER);
-        assertThat(old.with(cluster(DB2, AUTOMATIC, null), null, READY, Duration.ZERO)
-                        .advice())
+        assertThat(status(cluster(DB2, AUTOMATIC, null), old, READY, 0).message())
                 .doesNotContain("starting");
     }
 
@@ -124,14 +136,6 @@ class DiagnosisTest {
                 .isEqualTo(Condition.DEAD_MASTER);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void when_any_condition_is_shown_then_its_advice_has_no_placeholder(Condition condition) {
-        Diagnosis diagnosis = Diagnosis.of(cluster(DB1, AUTOMATIC, null), condition);
-        assertThat(diagnosis.status("orders", null, null, Instant.EPOCH).message())
-                .doesNotContain("ALIAS", "SERVER");
-    }
-
     @Test
     void when_the_blocker_names_automatic_failover_then_the_message_does_not_repeat_that() {
         Blocker cooldown = new Blocker(Blocker.Kind.COOLDOWN, "automatic failover is in cooldown");
@@ -144,9 +148,9 @@ class DiagnosisTest {
     @EnumSource(names = {"DEAD_REPLICA", "ERRANT_TRANSACTIONS"})
     void when_removing_a_server_would_be_refused_then_the_advice_has_the_missing_option(Condition condition) {
         assertThat(adviceAboutDb2(condition, 2, false)).contains("--remove-server db2:3306 --server REPLACEMENT");
-        assertThat(adviceAboutDb2(condition, 3, true)).contains("--remove-server db2:3306 --no-auto-failover");
+
         assertThat(adviceAboutDb2(condition, 3, false)).endsWith("--remove-server db2:3306");
-        assertThat(adviceAboutDb2(condition, 4, true)).endsWith("--remove-server db2:3306");
+        assertThat(adviceAboutDb2(condition, 3, true)).endsWith("--remove-server db2:3306");
     }
 
     private static String adviceAboutDb2(Condition condition, int size, boolean isLossless) {
@@ -158,7 +162,8 @@ class DiagnosisTest {
                         isLossless
                                 ? FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of())
                                 : FailoverPolicy.NONE);
-        return Diagnosis.of(cluster, new Verdict(null, condition, "", DB2), VIEW, 0)
-                .advice();
+        return Diagnosis.of(cluster, new Verdict(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
+                .ofMaster()
+                .message();
     }
 }

@@ -1,0 +1,69 @@
+package io.heliograph.daemon.ha.explain;
+
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.net.HostPort;
+
+/** The next step for each {@link Condition}. The table in {@code docs/how-to/on-call.md} is generated from this class. */
+public final class Advice {
+
+    private Advice() {}
+
+    /**
+     * Returns one clause in lower case, without a full stop; empty for {@link Condition#NONE}.
+     *
+     * @param server the server that has the condition
+     */
+    public static String text(Condition condition, String alias, HostPort server) {
+        String remove = Commands.configure(alias, "--remove-server " + server);
+        String accept = "check its data; to accept it, run " + Commands.acceptServer(alias, server);
+        return switch (condition) {
+            case NONE -> "";
+            case SWITCHOVER_RUNNING, FAILOVER_RUNNING -> "wait for it to complete";
+            case DEAD_MASTER -> "make sure that the master is down or fenced, then promote a replica";
+            case MASTER_IN_MAINTENANCE -> "there is no automatic failover until the maintenance ends; end it with "
+                    + Commands.endMaintenance(server);
+            case UNREACHABLE_MASTER -> "check the network between Heliograph and the master, and whether the master hangs";
+            case MASTER_UNMONITORED -> "if it is mistyped, publish the right one; if it belongs to the cluster, add it with "
+                    + Commands.configure(alias, "--server " + server);
+            case MASTER_PROBE_FAILED -> "check the error, the master's connection limit, and the privileges of Heliograph's user";
+            case STANDBY_CLUSTER -> "to make it independent, stop its replication and make it writable";
+            case WRITES_BLOCKED -> "remove the cause, or fail over to a replica";
+            case MASTER_READ_ONLY -> "make it writable, or promote a replica";
+            case COMMITTING_ALONE -> "start or repair a replica, and the protection returns by itself";
+            case SPLIT_BRAIN -> "make it read-only; if it is the new master, run " + Commands.publish(alias, server)
+                    + " instead";
+            case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";
+            case UNCONFIRMED_PROMOTION -> "if it is, repoint the other replicas to it, or publish it";
+            case STALE_WRITABLE_SERVER -> "make that server read-only, then promote an up-to-date replica";
+            case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
+            case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;
+            case REPLICATION_STOPPED -> "repair its replication; until then, the replica cannot be promoted";
+            case REPLICA_LAGGING -> "find out why its applier is slow";
+            case ERRANT_TRANSACTIONS -> "save them with mysqlbinlog or mariadb-binlog, then rebuild the server and rejoin it; or remove it with "
+                    + remove;
+            case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
+                    + " stopped if it dies";
+            case IDENTITY_CHANGED -> accept;
+            case MISSING_TRANSACTIONS -> accept + " for the current master, or " + Commands.publish(alias, server)
+                    + " for a new one";
+            case FAILOVER_UNAVAILABLE -> "remove the cause that the message names; correct a setting in the server's option file, too";
+            case NO_REPLICA -> "check replication, and whether all servers are monitored";
+            case NO_MONITORING_QUORUM -> "check that the nodes are running, and have a login under topology in their configuration";
+        };
+    }
+
+    /**
+     * The command that usually fixes a MySQL or MariaDB cluster; empty if the operator must investigate first.
+     *
+     * @param server the server that has the condition
+     */
+    public static String command(Condition condition, String alias, HostPort server) {
+        return switch (condition) {
+            case DEAD_MASTER, STALE_WRITABLE_SERVER -> Commands.failover(alias);
+            case MASTER_READ_ONLY -> Commands.makeWritable(server);
+            case WRITABLE_REPLICA, SPLIT_BRAIN -> Commands.makeReadOnly(server);
+            case UNCONFIRMED_PROMOTION -> Commands.publish(alias, server);
+            default -> "";
+        };
+    }
+}

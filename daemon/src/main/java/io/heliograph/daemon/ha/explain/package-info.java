@@ -1,0 +1,5 @@
+/** What the operator is told to do: the advice for each condition, and every command line. It decides nothing. */
+@NullMarked
+package io.heliograph.daemon.ha.explain;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,233 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists all that is wrong with a cluster, causes before their consequences: the faults of the replicas, the condition of the master, the
+ * loss of redundancy, why there would be no automatic failover, and last a pause or cooldown. No entry hides another.
+ *
+ * @param diagnosis what the probes of all nodes show
+ * @param readiness null if this node has none
+ * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
+ * @param revisionAge time since the cluster's revision last changed
+ */
+public record Conditions(
+        RegisteredCluster cluster,
+        Diagnosis diagnosis,
+        @Nullable Readiness readiness,
+        List<Blocker> handicaps,
+        Duration revisionAge) {
+
+    /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
+    private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
+
+    /** With any other verdict, the master itself is in doubt, and a command that forces a failover could do harm. */
+    private static final Set<Condition> WORKING_MASTER = EnumSet.of(
+            Condition.NONE, Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.WRITABLE_REPLICA);
+
+    /** Blockers that are no fault. They end by themselves, or when the operator says so. */
+    private static final Set<Blocker.Kind> RESTRICTIONS = EnumSet.of(Blocker.Kind.PAUSED, Blocker.Kind.COOLDOWN);
+
+    /**
+     * @param before the cluster's last status, which tells since when each condition has lasted
+     */
+    public ClusterStatus status(ClusterStatus before, Instant now) {
+        List<ActiveCondition> conditions = list().stream()
+                .map(each -> each.command().isEmpty() ? each.withCommand(Commands.show(cluster.alias())) : each)
+                .map(each -> each.withSince(before.conditions().stream()
+                        .filter(each::isSameAs)
+                        .map(ActiveCondition::since)
+                        .findFirst()
+                        .orElse(now)))
+                .toList();
+        return new ClusterStatus(conditions, diagnosis.verdict().masterOrNull(), readiness);
+    }
+
+    private List<ActiveCondition> list() {
+        if (diagnosis.verdict().masterOrNull() != null) {
+            return Stream.ofNullable(diagnosis.ofMaster()).toList();
+        }
+        List<ActiveCondition> all = new ArrayList<>();
+        if (isCurrent()) {
+            all.addAll(diagnosis.ofReplicas());
+        }
+        ofReparent().or(this::ofMaster).ifPresent(all::add);
+        if (isCommittingAlone()) {
+            all.add(committingAlone());
+        }
+        if (hasWorkingMaster()) {
+            unavailableFailover().ifPresent(all::add);
+        }
+        for (Blocker blocker : blockers()) {
+            if (RESTRICTIONS.contains(blocker.kind())
+                    && !cluster.isChangingMaster()
+                    && !blockerOfMaster().equals(Optional.of(blocker))) {
+                all.add(new ActiveCondition(
+                        Condition.FAILOVER_UNAVAILABLE, null, blocker.message(), blocker.command()));
+            }
+        }
+        if (cluster.policy().isLossless()) {
+            cluster.roles().all(RoleState.Flag.STARTS_WITH_ACKS).forEach(server -> all.add(acksAtStartup(server)));
+        }
+        return all;
+    }
+
+    // ---- the master
+
+    /** For a reparent that is blocked, or slow, before its master is writable. */
+    private Optional<ActiveCondition> ofReparent() {
+        if (!cluster.isChangingMaster()) {
+            return Optional.empty();
+        }
+        Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+        Reparent.Wait wait = reparent.progress().waitingFor();
+        if (wait != null) {
+            Condition seen = diagnosis.verdict().condition();
+            return Optional.of(
+                    reparent.isFailover()
+                            ? blocked(Condition.DEAD_MASTER, "the failover is blocked", Blocker.of(wait))
+                            : blocked(
+                                    seen.severity() == Severity.CRITICAL ? seen : Condition.SWITCHOVER_RUNNING,
+                                    "the switchover is blocked",
+                                    Blocker.of(wait)));
+        }
+        return reparent.isFailover() && cluster.isDemoting() && revisionAge.compareTo(MAX_FAILOVER) > 0
+                ? Optional.of(new ActiveCondition(
+                        Condition.DEAD_MASTER,
+                        null,
+                        "the master is unreachable, and its failover is slow: check its timeline, and that the group has a leader",
+                        ""))
+                : Optional.empty();
+    }
+
+    /** With automatic failover, the advice is what the leader does, or why it does nothing. */
+    private Optional<ActiveCondition> ofMaster() {
+        Condition seen = diagnosis.verdict().condition();
+        Optional<ActiveCondition> held = blockerOfMaster()
+                .map(blocker -> blocked(
+                        seen,
+                        seen == Condition.DEAD_MASTER
+                                ? "the master is unreachable, and automatic failover is blocked"
+                                : "the master is read-only, and stays so",
+                        blocker));
+        if (held.isPresent()
+                || seen != Condition.DEAD_MASTER
+                || !cluster.policy().isAutomatic()) {
+            return held.or(() -> Optional.ofNullable(diagnosis.ofMaster()));
+        }
+        long delay = cluster.policy().timing().delayMillis();
+        String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
+                ? " starts when the master has been dead for " + DataLoss.seconds(delay)
+                : " is starting";
+        String reaction = isCurrent() && readiness instanceof Readiness.Ready ready
+                ? "an automatic failover to " + ready.candidate() + start
+                : "automatic failover is on";
+        return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
+    }
+
+    /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */
+    private Optional<Blocker> blockerOfMaster() {
+        return switch (diagnosis.verdict().condition()) {
+            case DEAD_MASTER -> blockers().stream()
+                    .filter(blocker -> isCurrent())
+                    .findFirst();
+                // making it writable by hand would leave semi-sync off
+            case MASTER_READ_ONLY -> blockers().stream()
+                    .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
+                    .findFirst();
+            default -> Optional.empty();
+        };
+    }
+
+    // ---- protection
+
+    private boolean isCommittingAlone() {
+        return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE && hasWorkingMaster();
+    }
+
+    private ActiveCondition committingAlone() {
+        return new ActiveCondition(
+                Condition.COMMITTING_ALONE,
+                null,
+                master()
+                        + " commits without semi-sync ACKs, and has the only copy of its newest writes (MariaDB with init_rpl_role"
+                        + " can truncate them after a crash): "
+                        + Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master()),
+                "");
+    }
+
+    private Optional<ActiveCondition> unavailableFailover() {
+        if (readiness instanceof Readiness.Ready && cluster.policy().isAutomatic()) {
+            return handicaps.stream()
+                    .findFirst()
+                    .map(handicap -> blocked(
+                            Condition.FAILOVER_UNAVAILABLE,
+                            "an automatic failover could not fence or repoint every server",
+                            handicap));
+        }
+        List<Blocker> faults = blockers().stream()
+                .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
+                .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED || !isCommittingAlone())
+                .toList();
+        // being unprotected is the consequence of any other fault
+        return faults.stream()
+                .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED)
+                .findFirst()
+                .or(() -> faults.stream().findFirst())
+                .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, "automatic failover is unavailable", blocker));
+    }
+
+    private ActiveCondition acksAtStartup(HostPort server) {
+        return new ActiveCondition(
+                Condition.ACKS_AT_STARTUP,
+                server,
+                server + " has started with semi-sync ACKs on: "
+                        + Advice.text(Condition.ACKS_AT_STARTUP, cluster.alias(), server),
+                "");
+    }
+
+    private List<Blocker> blockers() {
+        return cluster.policy().isAutomatic() && readiness instanceof Readiness.Blocked blocked
+                ? blocked.blockers()
+                : List.of();
+    }
+
+    private boolean hasWorkingMaster() {
+        return WORKING_MASTER.contains(diagnosis.verdict().condition()) && !cluster.isChangingMaster();
+    }
+
+    /** After a publication, the diagnosis is about the previous master until the next round. */
+    private boolean isCurrent() {
+        return master().equals(diagnosis.master());
+    }
+
+    private HostPort master() {
+        return cluster.master().address();
+    }
+
+    private static ActiveCondition blocked(Condition condition, String symptom, Blocker blocker) {
+        return new ActiveCondition(condition, null, symptom + ": " + blocker.message(), blocker.command());
+    }
+}

@@ -225,12 +225,11 @@ class ArchitectureTest {
                 .resideInAnyPackage(HA + "..", ROOT + "fsm..", ROOT + "raft.."));
     }
 
-    /** {@code FailoverSetup} reads the same facts to choose which replicas send ACKs. */
     @Test
     void when_a_rule_asks_who_may_be_promoted_then_it_asks_candidates() {
         hold(in(HA + ".rules", HA + ".control")
                 .and()
-                .haveNameNotMatching(".*\\.(Candidates|FailoverSetup)(\\$.*)?")
+                .haveNameNotMatching(".*\\.Candidates(\\$.*)?")
                 .should()
                 .callMethodWhere(target(
                         nameMatching("isPromotable|promotionBlockers|preventsPromotion|noPromote|isSameDcOnly"))));

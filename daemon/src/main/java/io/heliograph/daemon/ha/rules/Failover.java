@@ -199,14 +199,24 @@ final class Failover {
         if (!master.equals(chosen)) {
             return List.of();
         }
-        return isAutomatic()
-                ? round.publish(
-                        master,
-                        reparent.reason(),
-                        List.of(round.step(
-                                Step.Type.CANDIDATE_CHOSEN,
-                                master + " is back with all transactions, and stays the master")))
-                : round.rollBack(master + " has returned with all transactions, and stays the master");
+        // a protected master truncates only what no application was told had committed
+        GtidSet lost = cluster.roles().isProtected()
+                ? GtidSet.NONE
+                : round.loss().transactions(round.at(master).server());
+        String loss =
+                lost.isEmpty() ? "" : master + " has lost at least " + lost.sizeText() + " in its restart: " + lost;
+        if (!isAutomatic()) {
+            return round.rollBack(master + " has returned with all transactions of the replicas, and stays the master"
+                    + (loss.isEmpty() ? "" : "; " + loss));
+        }
+        List<Step> steps = new ArrayList<>();
+        steps.add(round.step(
+                Step.Type.CANDIDATE_CHOSEN,
+                master + " is back with all transactions of the replicas, and stays the master"));
+        if (!loss.isEmpty()) {
+            steps.add(round.step(Step.Type.DATA_LOSS, loss));
+        }
+        return round.publish(master, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps);
     }
 
     private List<Action> checkMayReplaceMaster() {

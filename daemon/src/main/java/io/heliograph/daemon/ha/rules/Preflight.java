@@ -246,6 +246,13 @@ public final class Preflight {
                                 Commands.forceFailover(cluster.alias(), null))
                         : rival)
                 .ifPresent(blockers::add);
+        if (cluster.policy().isLossless() && !cluster.roles().isProtected() && !view.isReachable(from)) {
+            blockers.add(new Blocker(
+                    Kind.POSSIBLE_DATA_LOSS,
+                    from,
+                    "the cluster is not protected: " + from + " may have the only copy of acknowledged writes",
+                    Commands.forceFailover(cluster.alias(), to)));
+        }
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {

@@ -264,12 +264,11 @@ final class SemiSyncSet {
                     : poll(hasReplicas);
         }
         if (!waitsForAcks(source, policy) || !source.failoverWarnings().isEmpty()) {
-            // a strict master waits for replicas that are down, but not for those that are about to send ACKs
-            boolean blocksWrites = policy.isStrict()
-                    && replicas()
-                            .noneMatch(server ->
-                                    state.has(server, Flag.MEMBER) && Replicas.isReceiverStarted(view.get(server)));
-            return hasEnoughAcks() || blocksWrites
+            // a strict master waits for replicas that are down, cut off or behind, but first lets them enable their
+            // ACKs
+            boolean mustWait = policy.isStrict() && replicas().noneMatch(this::isAboutToSendAcks);
+
+            return hasEnoughAcks() || mustWait
                     ? Round.run(
                             master,
                             new Operation.ConfigureMaster(
@@ -287,6 +286,14 @@ final class SemiSyncSet {
         return needsMarker && hasEnoughAcks() && memory.marker(claim).isEmpty()
                 ? Round.run(master, new Operation.WriteMarker())
                 : poll(needsMarker && hasReplicas);
+    }
+
+    private boolean isAboutToSendAcks(HostPort server) {
+        ProbeResult replica = view.get(server);
+        return state.has(server, Flag.MEMBER)
+                && replica.isReachable()
+                && (state.has(server, Flag.START_RECEIVER)
+                        || (replica.isConnected() && !replica.server().maySendAcks()));
     }
 
     /**

@@ -528,7 +528,7 @@ public final class FakeDatabase implements AutoCloseable {
             io = "Yes";
             sql = "Yes";
         } else if (query.contains("_heartbeat_period = ")) {
-            heartbeat = query.substring(query.lastIndexOf(' ') + 1);
+            heartbeat = query.replaceFirst(".*_heartbeat_period = ([0-9.]+).*", "$1");
         } else if (query.startsWith("change ")) {
             Matcher port = PORT.matcher(query);
             if (port.find()) {

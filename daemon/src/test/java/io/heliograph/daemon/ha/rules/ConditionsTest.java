@@ -71,7 +71,7 @@ class ConditionsTest {
                 AUTOMATIC,
                 waitingFor == null
                         ? reparent
-                        : reparent.with(reparent.progress().withWait(waitingFor.toWait())));
+                        : reparent.with(new Reparent.Progress(false, false, null, waitingFor.toWait())));
         return status(cluster, Diagnosis.running(cluster), BLOCKED, seconds);
     }
 

@@ -13,6 +13,7 @@ import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
@@ -365,7 +366,11 @@ class ReparentPlannerTest {
     void when_the_master_responds_with_errors_then_a_failover_needs_force() {
         one.fault = sql -> "error: too many connections";
         await().atMost(SOON)
-                .until(() -> !node.topology.report("orders").get(one.address()).isReachable());
+                .until(() -> node.topology
+                                .report("orders")
+                                .getOrDefault(one.address(), ProbeResult.NOT_PROBED)
+                                .state()
+                        == ProbeResult.State.FAILED);
         assertThat(kinds(failover(two, false))).containsExactly(Kind.POSSIBLE_DATA_LOSS);
         assertThat(failover(two, true).problems()).isEmpty();
     }

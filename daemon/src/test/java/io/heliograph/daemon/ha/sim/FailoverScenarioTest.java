@@ -319,7 +319,7 @@ class FailoverScenarioTest extends Scenario {
         last.setNetTimeout(60);
         sim.run(4_000);
 
-        assertThat(ready().warnings()).singleElement().asString().startsWith("db3:3306 needs 60 s");
+        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("db3:3306 needs 60 s"));
         assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
     }
 

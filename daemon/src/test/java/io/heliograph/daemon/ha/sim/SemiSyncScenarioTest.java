@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,6 +42,66 @@ class SemiSyncScenarioTest extends Scenario {
         start(setup);
         last.kill();
         sim.expect("db3 leaves the set", 5_000, () -> !has(last, Flag.MEMBER));
+    }
+
+    private List<Condition> conditions() {
+        return sim.status().conditions().stream().map(ActiveCondition::kind).toList();
+    }
+
+    private void startCommittingAlone(Setup setup) {
+        startWithOneReplica(setup);
+        db2.kill();
+        sim.expect("db1 commits alone", 10_000, () -> protection() == Protection.COMMITTING_ALONE);
+        sim.run(3_000);
+    }
+
+    // ---- what the operator sees
+
+    @Test
+    void when_a_failover_has_ended_then_the_cooldown_does_not_hide_the_dead_server() {
+        start(Setup.semiSync(MYSQL, 3));
+        db1.kill();
+        expectMaster(db2);
+        sim.run(5_000);
+
+        assertThat(conditions()).containsExactly(Condition.DEAD_REPLICA, Condition.FAILOVER_UNAVAILABLE);
+        assertThat(sim.status().message()).startsWith("db1:3306, the former master, does not respond");
+        assertThat(sim.status().conditions().get(1).command()).isEqualTo("heliograph acknowledge orders");
+    }
+
+    @Test
+    void when_the_master_commits_alone_then_that_is_critical_and_follows_its_causes() {
+        startCommittingAlone(Setup.semiSync(MARIADB, 3));
+
+        assertThat(conditions())
+                .startsWith(Condition.DEAD_REPLICA, Condition.DEAD_REPLICA)
+                .contains(Condition.COMMITTING_ALONE);
+        assertThat(sim.status().worst().severity()).isEqualTo(Condition.Severity.CRITICAL);
+    }
+
+    @Test
+    void when_a_master_that_commits_alone_dies_then_a_manual_failover_needs_force() {
+        startCommittingAlone(Setup.semiSync(MYSQL, 3));
+        db1.kill();
+        db2.restart(true);
+        last.restart(true);
+        sim.run(3_000);
+
+        assertThat(sim.operator.run("heliograph failover orders")).isFalse();
+        assertThat(sim.operator.refusal).anyMatch(blocker -> blocker.command().endsWith("--force"));
+    }
+
+    @Test
+    void when_strict_is_set_while_the_only_replica_cannot_connect_then_writes_block() {
+        startWithOneReplica(Setup.semiSync(MYSQL, 3));
+        sim.network.cut(List.of(Network.host(db1)), List.of(Network.host(db2)));
+        sim.expect("db1 commits alone", 15_000, () -> protection() == Protection.COMMITTING_ALONE);
+        sim.run(3_000);
+
+        sim.operator.configure(each -> each.withPolicy(each.policy().withStrict(true)));
+        sim.run(3_000);
+
+        expectNoWrites(10_000);
     }
 
     // ---- leaving
@@ -92,7 +154,7 @@ class SemiSyncScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.configureSemiSync(SimServers.DAY_MILLIS, true);
         last.restart(true);
-        sim.expect("the log knows", 5_000, () -> has(last, Flag.STARTS_WITH_ACKS));
+        sim.expect("a condition says so", 5_000, () -> sim.status().has(Condition.ACKS_AT_STARTUP));
 
         last.kill();
 

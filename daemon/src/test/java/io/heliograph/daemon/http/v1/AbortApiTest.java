@@ -147,7 +147,7 @@ class AbortApiTest {
         assertThat(dryRun().at("/effects/0/severity").asText()).isEqualTo("critical");
 
         advance(Phase.REPOINTING);
-        assertThat(effects()).contains("neither repointed nor fenced").doesNotContain("cooldown");
+        assertThat(effects()).contains("would not be repointed").doesNotContain("cooldown", "fenced");
 
         begin(Kind.FORCED_FAILOVER);
         assertThat(effects()).contains("keys would stay empty", "cooldown");

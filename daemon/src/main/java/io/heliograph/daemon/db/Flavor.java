@@ -162,7 +162,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Like {@link #firstSourceOptions}, for a temporary channel of a master, whose state they do not change. */
     public abstract List<String> testChannelOptions();
 
-    /** The options that a receiver needs to log in, besides its user and password. */
+    /** The options that a receiver needs to log in, besides its user, password and {@link SourceTls}. */
     public abstract List<String> loginOptions(boolean hasTls);
 
     // ---- privileges: a global one is named as "show grants" prints it; any other includes its object

@@ -162,7 +162,7 @@ final class MariaDbFlavor extends Flavor {
 
     @Override
     public List<String> loginOptions(boolean hasTls) {
-        return hasTls ? List.of("master_ssl = 1", "master_ssl_verify_server_cert = 0") : List.of();
+        return List.of();
     }
 
     @Override

@@ -163,7 +163,7 @@ final class MySqlFlavor extends Flavor {
 
     @Override
     public List<String> loginOptions(boolean hasTls) {
-        return List.of(hasTls ? "source_ssl = 1" : "get_source_public_key = 1");
+        return hasTls ? List.of() : List.of("get_source_public_key = 1");
     }
 
     @Override

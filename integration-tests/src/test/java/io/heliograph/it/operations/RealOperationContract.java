@@ -2,8 +2,10 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome.State;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.Connection;
@@ -24,6 +26,43 @@ abstract class RealOperationContract extends OperationContract {
     private void revoke(int server, String privilege) {
         real().administer(server, "revoke " + privilege + " on *.* from " + ADMIN);
         real().disconnectLeader();
+    }
+
+    @Test
+    void
+            when_servers_are_repointed_then_a_replica_keeps_its_tls_options_and_the_old_master_gets_those_of_the_candidate() {
+        changeSource(2, "%1$s_ssl = 1, %1$s_ssl_ca = '/etc/ca.pem', %1$s_ssl_verify_server_cert = 1");
+        SourceTls tls = SourceTls.of(servers.read(2));
+        assertThat(tls.options())
+                .containsEntry("ssl", "Yes")
+                .containsEntry("ssl_ca", "/etc/ca.pem")
+                .containsEntry("ssl_verify_server_cert", "Yes");
+        try {
+            succeed(2, repointStopped(1));
+            assertThat(SourceTls.of(servers.read(2))).isEqualTo(tls);
+
+            succeed(1, new Operation.Demote());
+            succeed(2, new Operation.Promote(0, 0));
+            succeed(1, repointStopped(2));
+            assertThat(SourceTls.of(servers.read(1))).isEqualTo(tls);
+        } finally {
+            for (int server = 1; server <= 2; server++) {
+                changeSource(server, "%1$s_ssl = 0, %1$s_ssl_ca = '', %1$s_ssl_verify_server_cert = 0");
+            }
+        }
+    }
+
+    private Operation<Boolean> repointStopped(int source) {
+        return new Operation.Repoint(servers.address(source), GtidSet.NONE, Operation.Acks.UNCHANGED, false, false);
+    }
+
+    /** In the options, {@code %1$s} stands for their prefix. */
+    void changeSource(int server, String options) {
+        real().run(
+                        server,
+                        real().either("stop slave", "stop replica"),
+                        real().either("change master to ", "change replication source to ")
+                                + options.formatted(real().either("master", "source")));
     }
 
     @Test

@@ -7,10 +7,13 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseLogin;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.runtime.AdminConnections;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
@@ -19,6 +22,7 @@ import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -118,6 +122,14 @@ final class RealPair implements ServerPair {
     private String disableSemiSync(boolean isMaster) {
         // MariaDB's variables have the names of MySQL's older plugins
         return "set global " + Objects.requireNonNullElse(release, Release.V8_0).semiSync(isMaster) + "enabled = 0";
+    }
+
+    /** The result of the preflight test whether server 1 could replicate from server 2, with the TLS options of the latter. */
+    String testReplication(ReplicationLogin login) throws ServerError, IOException {
+        try (MySqlInspector master = new MySqlInspector(address(1), probe, () -> login)) {
+            master.status();
+            return master.testReplicationFrom(address(2), SourceTls.of(read(2)));
+        }
     }
 
     String either(String mariaDb, String mySql) {

@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
@@ -81,14 +82,18 @@ public final class MySqlAdmin implements AutoCloseable {
      *
      * @param isWanted checked before each statement
      * @param lastStatus the last status of another server, for {@link Operation.Repoint}; must not block
+     * @param replicaTls the options that a server without a source gets for this new source; must not block
      */
     @SuppressWarnings("unchecked") // each branch returns the result type of its operation
     public synchronized <T> T execute(
-            Operation<T> next, BooleanSupplier isWanted, Function<HostPort, ServerStatus> lastStatus)
+            Operation<T> next,
+            BooleanSupplier isWanted,
+            Function<HostPort, ServerStatus> lastStatus,
+            Function<HostPort, SourceTls> replicaTls)
             throws ServerError, IOException {
         admin.begin(next, isWanted);
         try {
-            return (T) dispatch(next, lastStatus);
+            return (T) dispatch(next, lastStatus, replicaTls);
         } catch (ServerError e) {
             boolean isDenied = e.code().equals(ACCESS_DENIED_ERROR);
             MissingPrivileges missing = isDenied || e.code().equals(ServerSession.KILL_DENIED_ERROR)
@@ -101,7 +106,8 @@ public final class MySqlAdmin implements AutoCloseable {
         }
     }
 
-    private Object dispatch(Operation<?> next, Function<HostPort, ServerStatus> lastStatus)
+    private Object dispatch(
+            Operation<?> next, Function<HostPort, ServerStatus> lastStatus, Function<HostPort, SourceTls> replicaTls)
             throws ServerError, IOException {
         if (next instanceof Operation.Demote) {
             events.disable();
@@ -117,7 +123,7 @@ public final class MySqlAdmin implements AutoCloseable {
         } else if (next instanceof Operation.Promote promote) {
             promote(promote.requiredAcks(), promote.ackTimeoutMillis());
         } else if (next instanceof Operation.Repoint repoint) {
-            repoint(repoint, lastStatus.apply(repoint.source()));
+            repoint(repoint, lastStatus.apply(repoint.source()), replicaTls.apply(repoint.source()));
         } else if (next instanceof Operation.SetReadOnly) {
             admin.change(fencing.readOnly());
         } else if (next instanceof Operation.ConfigureReplica replica) {
@@ -217,8 +223,10 @@ public final class MySqlAdmin implements AutoCloseable {
      * The GTID sets are compared after replication has stopped, so that nothing can arrive in between.
      *
      * @param source the last status of the new source
+     * @param replicaTls for a server without a source; a replica keeps its own TLS options
      */
-    private void repoint(Operation.Repoint repoint, ServerStatus source) throws ServerError, IOException {
+    private void repoint(Operation.Repoint repoint, ServerStatus source, SourceTls replicaTls)
+            throws ServerError, IOException {
         HostPort master = repoint.source();
         ServerStatus now = admin.last();
         boolean isRepointed = now.sources().stream()
@@ -253,12 +261,16 @@ public final class MySqlAdmin implements AutoCloseable {
         admin.set(assignments);
         Flavor flavor = admin.flavor();
         ReplicationLogin login = replication.get();
+        SourceTls tls = wasMaster ? SourceOptions.orDefault(replicaTls, admin) : SourceTls.of(now);
         List<String> options = new ArrayList<>(
                 login == null && !wasMaster
                         ? SourceOptions.address(flavor, master)
-                        : SourceOptions.of(admin, master, login));
+                        : SourceOptions.of(flavor, master, login, tls.isEnabled()));
         options.addAll(setsTimeout ? settings().timeoutOptions() : flavor.retryOptions());
-        options.addAll(wasMaster ? flavor.firstSourceOptions() : List.of());
+        if (wasMaster) {
+            options.addAll(SourceOptions.tls(flavor, tls));
+            options.addAll(flavor.firstSourceOptions());
+        }
         admin.change(flavor.changeSource(options, ""));
         start(repoint.startsReceiver(), repoint.startsApplier());
         if (hasClients) {

@@ -5,6 +5,7 @@ import static io.heliograph.daemon.db.client.ServerSession.quoted;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -168,10 +169,11 @@ public final class MySqlInspector implements AutoCloseable {
      * Tests whether this server could replicate from another one: address, login, TLS and privileges. Uses a temporary replication channel
      * that applies nothing, and leaves the existing channel alone.
      *
+     * @param tls the options that the other server has as a replica, which this one would copy
      * @return the error; empty on success
      */
-    public synchronized String testReplicationFrom(HostPort source) throws ServerError, IOException {
-        return new TestChannel(admin).test(source, replication.get());
+    public synchronized String testReplicationFrom(HostPort source, SourceTls tls) throws ServerError, IOException {
+        return new TestChannel(admin).test(source, tls, replication.get());
     }
 
     /**

@@ -3,6 +3,7 @@ package io.heliograph.daemon.db.client;
 import static io.heliograph.daemon.db.client.ServerSession.quoted;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,20 +22,37 @@ final class SourceOptions {
     }
 
     /**
-     * Address, credentials and TLS options. A former master has no credentials, and a replica's may be outdated.
+     * Address and credentials. A former master has no credentials, and a replica's may be outdated.
      *
+     * @param hasTls whether the receiver will use TLS
      * @throws ServerError if there is no login
      */
-    static List<String> of(AdminSession admin, HostPort source, @Nullable ReplicationLogin login)
-            throws ServerError, IOException {
+    static List<String> of(Flavor flavor, HostPort source, @Nullable ReplicationLogin login, boolean hasTls)
+            throws ServerError {
         if (login == null) {
             throw new ServerError("", "it needs a replication user: set topology.replication on every node");
         }
-        Flavor flavor = admin.flavor();
         List<String> options = new ArrayList<>(address(flavor, source));
         options.add(flavor.sourceOption("user") + " = '" + quoted(login.user()) + "'");
         options.add(flavor.sourceOption("password") + " = '" + quoted(login.password()) + "'");
-        options.addAll(flavor.loginOptions(admin.session().hasTls()));
+        options.addAll(flavor.loginOptions(hasTls));
+        return options;
+    }
+
+    /** What a server without a source gets: a replica's options or, if none are known, TLS if this node uses it. */
+    static SourceTls orDefault(SourceTls replica, AdminSession admin) throws ServerError, IOException {
+        return replica.isKnown()
+                ? replica
+                : SourceTls.unverified(admin.session().hasTls());
+    }
+
+    static List<String> tls(Flavor flavor, SourceTls tls) {
+        List<String> options = new ArrayList<>();
+        tls.options().forEach((name, value) -> {
+            boolean isSwitch = name.equals(SourceTls.ENABLED) || name.equals(SourceTls.VERIFY);
+            String literal = isSwitch ? (value.equals("Yes") ? "1" : "0") : "'" + quoted(value) + "'";
+            options.add(flavor.sourceOption(name) + " = " + literal);
+        });
         return options;
     }
 }

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.db.ServerStatus.Source;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.kv.ServerText;
 import java.time.Duration;
 import java.util.HashMap;
@@ -227,6 +228,7 @@ final class StatusQueries {
                         settings.put(key, row.get(column));
                     }
                 }));
+        rows.stream().limit(1).forEach(row -> settings.putAll(SourceTls.settings(flavor, row)));
         String log = role.getOrDefault("log", "0");
 
         return new ServerStatus(

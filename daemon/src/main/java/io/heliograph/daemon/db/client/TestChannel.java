@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
@@ -29,12 +30,26 @@ final class TestChannel {
         this.admin = admin;
     }
 
-    /** Returns the error; empty on success. */
-    String test(HostPort source, @Nullable ReplicationLogin login) throws ServerError, IOException {
+    /**
+     * Returns the error; empty on success. A server denies a user with {@code REQUIRE SSL} as if its password were wrong, so a login that is
+     * denied without TLS is repeated with it.
+     */
+    String test(HostPort source, SourceTls replicaTls, @Nullable ReplicationLogin login)
+            throws ServerError, IOException {
         admin.run("select get_lock('" + LOCK + "', 5) as done");
         try {
             drop();
-            Map<String, String> status = connect(SourceOptions.of(admin, source, login));
+            SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
+            Map<String, String> status = connect(source, login, tls);
+            if (isDenied(status) && !tls.isEnabled()) {
+                drop();
+                if (isReceiving(connect(source, login, SourceTls.unverified(true)))) {
+                    return admin.address() + " cannot replicate from " + source
+                            + ": the replication user requires TLS, which " + source
+                            + " does not use as a replica; set "
+                            + admin.flavor().sourceOption(SourceTls.ENABLED) + " = 1 on every replica";
+                }
+            }
             return isReceiving(status)
                     ? ""
                     : admin.address() + " cannot replicate from " + source + ": "
@@ -49,10 +64,11 @@ final class TestChannel {
     }
 
     /** Starts the receiver, and returns the channel's status once it is conclusive, or the time is up. */
-    private Map<String, String> connect(List<String> sourceOptions)
+    private Map<String, String> connect(HostPort source, @Nullable ReplicationLogin login, SourceTls tls)
             throws ServerError, IOException, InterruptedException {
         Flavor flavor = admin.flavor();
-        List<String> options = new ArrayList<>(sourceOptions);
+        List<String> options = new ArrayList<>(SourceOptions.of(flavor, source, login, tls.isEnabled()));
+        options.addAll(SourceOptions.tls(flavor, tls));
         options.addAll(flavor.retryOptions());
         options.addAll(flavor.testChannelOptions());
         admin.change(flavor.changeSource(options, NAME));

@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
 import io.heliograph.daemon.db.client.MySqlInspector;
@@ -13,6 +14,7 @@ import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.net.HostPort;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +35,8 @@ public final class AdminConnections implements AutoCloseable {
     private final @Nullable DatabaseProbe probe;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Map<String, Map<HostPort, MySqlAdmin>> clusters = new ConcurrentHashMap<>();
+    /** By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on the server. */
+    private final Map<String, Map<HostPort, SourceTls>> replicaTls = new ConcurrentHashMap<>();
 
     /**
      * @param probe null if this node has no login for MySQL
@@ -52,6 +56,9 @@ public final class AdminConnections implements AutoCloseable {
         MySqlAdmin admin = clusters.computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
                 .computeIfAbsent(server, unused -> new MySqlAdmin(server, open, () -> replication.apply(alias)));
         Outcome<ServerStatus> status = outcomeOf(admin::status);
+        status.result().map(SourceTls::of).filter(SourceTls::isKnown).ifPresent(tls -> replicaTls
+                .computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
+                .put(server, tls));
         if (admin != connections(alias).get(server)) {
             admin.close(); // released meanwhile
         }
@@ -63,7 +70,18 @@ public final class AdminConnections implements AutoCloseable {
         MySqlAdmin admin = connections(alias).get(server);
         return admin == null
                 ? Outcome.failed(Outcome.State.NOT_SENT, "this node does not hold the server's lock")
-                : outcomeOf(() -> admin.execute(operation, guard, source -> lastStatus(alias, source)));
+                : outcomeOf(() -> admin.execute(
+                        operation, guard, source -> lastStatus(alias, source), source -> tlsFor(alias, source)));
+    }
+
+    /** The options that the new source had as a replica; otherwise those of another replica, preferably one with TLS. */
+    private SourceTls tlsFor(String alias, HostPort source) {
+        Map<HostPort, SourceTls> known = replicaTls.getOrDefault(alias, Map.of());
+        return known.getOrDefault(
+                source,
+                known.values().stream()
+                        .max(Comparator.comparing(SourceTls::isEnabled))
+                        .orElse(SourceTls.UNKNOWN));
     }
 
     private ServerStatus lastStatus(String alias, HostPort server) {

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
@@ -432,7 +433,11 @@ public final class Doctor {
                     .filter(server -> !connections.get(server).last().id().equals(source.id()))
                     .filter(server -> usable.contains(master) && source.isWritable() && !cluster.isDemoting())
                     .findFirst()
-                    .map(replica -> outcomeOf(() -> connections.get(master).testReplicationFrom(replica)))
+                    .map(replica -> outcomeOf(() -> connections
+                            .get(master)
+                            .testReplicationFrom(
+                                    replica,
+                                    SourceTls.of(connections.get(replica).last()))))
                     .orElse(Outcome.failed(
                             Outcome.State.NOT_SENT, "that needs a writable master and a replica, with GTIDs"));
         }

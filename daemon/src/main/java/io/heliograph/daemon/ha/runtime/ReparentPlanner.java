@@ -7,6 +7,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
@@ -423,7 +424,8 @@ public final class ReparentPlanner {
         if (!events.isEmpty()) {
             return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, events));
         }
-        String problem = servers.get(from).testReplicationFrom(to);
+        String problem = servers.get(from)
+                .testReplicationFrom(to, SourceTls.of(servers.get(to).last()));
         if (!problem.isEmpty()) {
             return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, problem));
         }

@@ -111,7 +111,7 @@ final class Reconciler {
     /** Commits a new {@link RoleState}, or starts to read the disabled events. Returns true for a commit, which ends the round. */
     boolean perform(RegisteredCluster cluster, List<Action> actions) {
         for (Action action : actions) {
-            if (action instanceof Action.Record record) {
+            if (action instanceof Action.CommitRoles record) {
                 lastRuns = List.of();
                 loop.await(
                         new Call.Commit(new Command.SetRoleState(

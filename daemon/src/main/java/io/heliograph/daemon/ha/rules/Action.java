@@ -29,7 +29,7 @@ public sealed interface Action {
     record Enter(Reparent.Phase phase, String text) implements Action {}
 
     /** Commits a new state of the reconciler. No other action runs in that round. */
-    record Record(RoleState state) implements Action {}
+    record CommitRoles(RoleState state) implements Action {}
 
     /** Asks for another round soon, because something is about to change. */
     record Poll() implements Action {}

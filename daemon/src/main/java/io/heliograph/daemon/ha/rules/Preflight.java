@@ -256,6 +256,9 @@ public final class Preflight {
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {
+            if (cluster.roles().has(server, RoleState.Flag.ERRANT) && hasNoLaterWrites(server)) {
+                continue; // no master has had its errant transactions since, and it keeps them
+            }
             boolean isExempt = server.equals(from) || server.equals(to) || hasNoLaterWrites(server);
             if (!statuses.containsKey(server) && !isExempt) {
                 block(

@@ -95,14 +95,14 @@ public final class Roles {
         this.semiSync = new SemiSyncSet(cluster, view, probes, memory, now);
     }
 
-    /** Returns one {@link Action.Record}, or the operations that are due; empty if there is nothing to do or to wait for. */
+    /** Returns one {@link Action.CommitRoles}, or the operations that are due; empty if there is nothing to do or to wait for. */
     public List<Action> next() {
         if (pausedUntil >= ReplicatedState.INDEFINITELY && cluster.reparentOrNull() == null) {
             return List.of(); // the group was restored, and the operator has not confirmed its masters
         }
         RoleState next = nextState();
         if (!next.equals(state)) {
-            return List.of(new Action.Record(next));
+            return List.of(new Action.CommitRoles(next));
         }
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
         if (!cluster.isChangingMaster()) {

@@ -42,7 +42,7 @@ public record Round(
     public List<Action> next() {
         attempt.resumeClock(now.monotonic());
         List<Action> reconciling = roles.next();
-        if (reconciling.stream().anyMatch(Action.Record.class::isInstance)) {
+        if (reconciling.stream().anyMatch(Action.CommitRoles.class::isInstance)) {
             return reconciling;
         }
         List<Action> actions = new ArrayList<>(reconciling);

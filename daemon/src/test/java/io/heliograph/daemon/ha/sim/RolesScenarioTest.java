@@ -57,6 +57,18 @@ class RolesScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_first_master_has_diverged_and_the_second_dies_then_a_manual_failover_needs_no_force() {
+        failOverAndDiverge(Setup.semiSync(MYSQL, 3));
+        sim.run(3_000);
+        db2.kill();
+        sim.run(2_000);
+
+        heliograph("failover orders");
+
+        expectMaster(last);
+    }
+
+    @Test
     void when_the_second_master_dies_in_the_cooldown_then_a_manual_failover_needs_no_force() {
         failOver(Setup.semiSync(MYSQL, 3));
         db2.kill();

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
@@ -267,8 +268,11 @@ public final class Candidates {
     List<Candidate> misconfigured() {
         return cluster.monitoring().orElseThrow().servers().stream()
                 .filter(server -> cluster.policy().isAutomatic() && !cluster.isReparenting())
-                // the master's settings matter only if semi-sync must prove zero loss
-                .filter(server -> cluster.policy().maxDataLossMillis() == 0 || !server.equals(master))
+                // the master's settings matter only if semi-sync must prove zero loss, and the leader has not turned it
+                // off
+                .filter(server -> !server.equals(master)
+                        || (cluster.policy().maxDataLossMillis() == 0
+                                && cluster.roles().protection() != RoleState.Protection.COMMITTING_ALONE))
                 .flatMap(server -> view.get(server).server().failoverWarnings().stream()
                         .map(text -> new Candidate(
                                 server,

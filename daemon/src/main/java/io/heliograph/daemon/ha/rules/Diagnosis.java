@@ -168,7 +168,7 @@ public record Diagnosis(
                 .map(verdict -> explain(cluster, verdict, view, millis));
     }
 
-    /** For a server that could not be repointed, because it has errant transactions; empty once it has been rebuilt. */
+    /** For a server that could not be repointed, because it has errant transactions; empty once it has rejoined. */
     private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
         if (!cluster.roles().has(server, Flag.ERRANT)) {
             return Optional.empty();
@@ -184,7 +184,7 @@ public record Diagnosis(
         // a receiver that has lost the master says nothing about errant transactions
         boolean hasRejoined = view.rootOf(server).equals(master)
                 || master.equals(view.get(server).source());
-        if (!isKnown && (hasRejoined || (view.isReachable(server) && view.isReachable(master)))) {
+        if (!isKnown && hasRejoined) {
             return Optional.empty();
         }
         String detail = isKnown
@@ -235,7 +235,7 @@ public record Diagnosis(
             case MASTER_READ_ONLY -> isMySql && !status.sources().isEmpty()
                     ? Commands.detachAndMakeWritable(server)
                     : usual;
-            case REPLICATION_STOPPED -> isMySql && mayRejoin(cluster, server, view)
+            case REPLICATION_STOPPED, ERRANT_TRANSACTIONS -> isMySql && mayRejoin(cluster, server, view)
                     ? Commands.rejoin(alias, server)
                     : "";
             default -> usual;

@@ -86,7 +86,8 @@ final class SemiSyncSet {
                     : isDirect(server) && replica.server().isReplicating();
             if (next.has(server, Flag.MEMBER)) {
                 continue;
-            } else if (isDirect(server) && replica.server().maySendAcks()) {
+            }
+            if (isDirect(server) && replica.server().maySendAcks()) {
                 // it may be the only one that has some write
                 next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
             } else if (willReceive && isAdmissible(cluster, next, server, replica, now.millis())) {

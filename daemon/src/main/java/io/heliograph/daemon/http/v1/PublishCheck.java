@@ -74,7 +74,8 @@ public final class PublishCheck {
         }
         if (server == null) {
             HostPort current = cluster.master().address();
-            if (!master.equals(current) && topology.view(cluster).get(current).writable()) {
+            if (!master.equals(current)
+                    && probeOnAllNodes(alias, current).containsValue(Optional.of(Finding.WRITABLE))) {
                 throw HttpProblem.conflict(master + " is not a monitored server of " + alias + ", whose master "
                         + current + " accepts writes; check the address; to publish it anyway, add --force");
             }
@@ -86,9 +87,7 @@ public final class PublishCheck {
                     master
                             + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force");
         }
-        Map<GroupMember, Optional<Finding>> findings = query.broadcastToResponsive(
-                        new Target(alias, server), QUERY_TIMEOUT)
-                .join();
+        Map<GroupMember, Optional<Finding>> findings = probeOnAllNodes(alias, server);
         if (findings.containsValue(Optional.of(Finding.READ_ONLY))) {
             throw HttpProblem.conflict(
                     master + " is read-only; to promote it, run heliograph switchover " + alias + " --candidate "
@@ -108,6 +107,11 @@ public final class PublishCheck {
         return List.of();
     }
 
+    private Map<GroupMember, Optional<Finding>> probeOnAllNodes(String alias, HostPort server) {
+        return query.broadcastToResponsive(new Target(alias, server), QUERY_TIMEOUT)
+                .join();
+    }
+
     private Optional<Monitoring> monitoring(String alias) {
         return node.state().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
     }
@@ -116,11 +120,18 @@ public final class PublishCheck {
         return monitoring(target.alias())
                 .filter(monitoring -> monitoring.servers().contains(target.server())
                         && topology.kinds().contains(monitoring.kind()))
-                .map(monitoring -> topology.find(monitoring.kind(), List.of(), List.of(target.server()), List.of())
-                        .thenApply(found ->
-                                finding(Objects.requireNonNull(found.servers().get(target.server()))))
-                        .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                .map(monitoring -> probe(monitoring.kind(), target.server()))
                 .orElse(CompletableFuture.completedFuture(Finding.UNKNOWN));
+    }
+
+    /** The timeout starts first: a node's first connection can take a while to set up, and the query must not expire before it. */
+    private CompletableFuture<Finding> probe(Monitoring.Kind kind, HostPort server) {
+        CompletableFuture<Finding> timeout = new CompletableFuture<Finding>()
+                .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        return topology.find(kind, List.of(), List.of(server), List.of())
+                .thenApply(
+                        found -> finding(Objects.requireNonNull(found.servers().get(server))))
+                .applyToEither(timeout, finding -> finding);
     }
 
     private static Finding finding(ProbeResult result) {

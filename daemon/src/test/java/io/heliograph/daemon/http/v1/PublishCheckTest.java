@@ -1,16 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.client.FakeDatabase;
-import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.net.HostPort;
-import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -114,11 +111,6 @@ class PublishCheckTest {
     @Test
     void when_the_server_is_not_monitored_and_the_master_accepts_writes_then_it_is_refused() throws IOException {
         monitor(Set.of("dc1", "dc2", "dc3"), new HostPort("127.0.0.1", 1));
-        await().atMost(Patience.seconds(20))
-                .until(() -> List.of(trio.dc1, trio.dc2, trio.dc3).stream().allMatch(node -> node.topology
-                        .report("orders")
-                        .getOrDefault(master.address(), ProbeResult.NOT_PROBED)
-                        .writable()));
 
         assertThat(publish("orders", replica.address(), "").detail()).contains("is not a monitored server", "--force");
     }
@@ -129,11 +121,6 @@ class PublishCheckTest {
                     throws IOException {
         monitor(Set.of("dc1", "dc2", "dc3"), new HostPort("127.0.0.1", 1));
         master.close();
-        await().atMost(Patience.seconds(20))
-                .until(() -> List.of(trio.dc1, trio.dc2, trio.dc3).stream().allMatch(node -> node.topology
-                        .report("orders")
-                        .getOrDefault(master.address(), ProbeResult.NOT_PROBED)
-                        .isDown()));
 
         assertThat(publish("orders", replica.address(), "")
                         .json()

@@ -66,7 +66,10 @@ public record ClusterJson(LocalNode node, Topology topology) {
             json.put("since", status.worst().since().toString());
             json.put("message", status.message());
             json.put("command", status.command());
-            json.set("conditions", Json.list(status.conditions(), ClusterJson::condition));
+            json.putArray("conditions")
+                    .addAll(status.conditions().stream()
+                            .map(ClusterJson::condition)
+                            .toList());
             json.put("proposal", Objects.toString(status.proposal(), null));
             json.set("readiness", readiness(cluster, status.readiness()));
         });

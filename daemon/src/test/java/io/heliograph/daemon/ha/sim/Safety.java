@@ -42,9 +42,8 @@ import org.jspecify.annotations.Nullable;
  *       node can know of them, and the hook runs only after the master is considered dead.
  *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has {@link #FENCE_MILLIS} for
  *       that, counted while it leads, reaches the server, can log in, and no fault delays its statements.
- *   <li>After an abort, a restore, or a promotion or publication by hand, the operator is responsible for the replaced master.
- *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there, or while automatic
- *       failover was suspended.
+ *   <li>After a restore, or a promotion or publication by hand, the operator is responsible for the replaced master.
+ *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there.
  *   <li>Heliograph cannot know of a promotion by hand that is less than {@link #NOTICE_MILLIS} old, or on a server that it cannot reach.
  *   <li>If the operator promotes two servers, the earlier one may be published, provided that it has every acknowledged write.
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.

@@ -209,7 +209,11 @@ class OpenApiTest {
                     "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
                     200);
             call(node, "POST", orders + "/acknowledge", "", 200);
-            call(node, "POST", orders + "/rejoin", "{}", 400);
+            assertThat(call(node, "POST", orders + "/rejoin", "{'server':'" + one.address() + "'}", 409)
+                            .at("/blockers/0/name")
+                            .asText())
+                    .isEqualTo("invalid-candidate");
+            call(node, "POST", orders + "/rejoin", "{'server':'" + three.address() + "'}", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);

@@ -292,7 +292,8 @@ class MariaDbTopologyIT {
             assertThat(check.path("blockers").toString()).contains(address + " is not one of the monitored servers");
             assertThat(reportPromotion(address).body().path("detail").asText())
                     .contains(address + " was reported as promoted, but is not monitored");
-            node.put("/v1/clusters/orders/master", Map.of("master", address)).orThrow();
+            node.put("/v1/clusters/orders/master", Map.of("master", address, "force", true))
+                    .orThrow();
             node.put("/v1/clusters/new/master", Map.of("master", address, "register", true))
                     .orThrow();
             awaitCondition("master-unmonitored");

@@ -176,18 +176,20 @@ public final class Daemon implements AutoCloseable {
                 FormatLevel.SUPPORTED);
         NewerMasters newer =
                 new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
+        DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
         LocalNode node = new LocalNode(
                 configuration,
                 log,
                 machine,
                 delivery,
+                deliveryCheck,
                 delivery::isOpen,
                 () -> warnings(newer, check, notifier, writes));
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         AtomicReference<DatabaseLogins> current = new AtomicReference<>(openLogins(databases, named));
         Supplier<DatabaseLogins> logins = () -> Objects.requireNonNull(current.get());
-        DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
+
         Topology topology = parts.add(new Topology(
                 log,
                 machine,

@@ -42,6 +42,9 @@ public final class DeliveryCheck {
     /** The stores in the last report of each node. */
     private final Map<String, Set<String>> storesByNode = new ConcurrentHashMap<>();
 
+    /** For each node, this node's applied index when that data centre was last known to receive. */
+    private final Map<String, Long> receivedUpTo = new ConcurrentHashMap<>();
+
     /** @param internalStore name of the store that no proxy reads */
     public DeliveryCheck(ReplicatedLog log, Delivery delivery, String internalStore) {
         this.log = log;
@@ -69,6 +72,7 @@ public final class DeliveryCheck {
 
     /** Queries all nodes, and returns one line for each node or store that would keep the old master. Blocks for up to three seconds. */
     public List<String> problems() {
+        long applied = log.status().lastApplied();
         Map<String, Optional<Report>> reports = new TreeMap<>();
         query.broadcast("", QUERY_TIMEOUT).join().forEach((member, report) -> {
             reports.put(member.id(), report);
@@ -83,6 +87,9 @@ public final class DeliveryCheck {
                 .collect(Collectors.toSet());
         List<String> problems = new ArrayList<>();
         reports.forEach((node, report) -> {
+            if (report.filter(Report::isCurrent).isPresent() || isCovered(node, receiving)) {
+                receivedUpTo.put(node, applied);
+            }
             if (report.filter(Report::isCurrent).isPresent()) {
                 report.get().stores.forEach((id, problem) -> {
                     if (!receiving.contains(id)) {
@@ -95,6 +102,14 @@ public final class DeliveryCheck {
             }
         });
         return problems;
+    }
+
+    /**
+     * Whether a data centre may have missed this log entry: no call of {@link #problems} since has found its node, or another writer of its
+     * stores, at work. False if no earlier call has either.
+     */
+    public boolean mayHaveMissed(String node, long index) {
+        return receivedUpTo.getOrDefault(node, Long.MAX_VALUE) < index;
     }
 
     /** Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer is enough. */

@@ -59,6 +59,24 @@ class DeliveryCheckTest {
     }
 
     @Test
+    void when_a_node_is_down_then_it_misses_later_entries_until_a_standby_writes_its_store() {
+        put(trio.dc3, "consul", new FakeStore(), null);
+        expect();
+        long before = trio.dc1.log.status().lastApplied();
+        trio.dc3.log.close();
+        trio.setMaster("orders", "db2:3306");
+        long after = trio.dc1.log.status().lastApplied();
+
+        expect("the node dc3 does not respond");
+        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", before)).isFalse();
+        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", after)).isTrue();
+
+        put(trio.dc2, "other", new FakeStore(), "dc3/consul");
+        expect();
+        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", after)).isFalse();
+    }
+
+    @Test
     void when_a_standby_names_one_of_several_consul_datacenters_then_it_makes_up_for_that_one() {
         FakeStore broken = new FakeStore();
         broken.respondWith((store, set) -> new StoreResult.Rejected("denied"));

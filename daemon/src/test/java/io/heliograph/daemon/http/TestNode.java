@@ -125,7 +125,9 @@ public final class TestNode implements AutoCloseable {
                 .map(each -> new GroupMember(
                         each.getKey(), each.getValue().raft(), each.getValue().http(), true))
                 .toList());
-        LocalNode node = new LocalNode(configuration, log, state.machine(), delivery, () -> caughtUp, List::of);
+        deliveryCheck = new DeliveryCheck(log, delivery, "internal");
+        LocalNode node =
+                new LocalNode(configuration, log, state.machine(), delivery, deliveryCheck, () -> caughtUp, List::of);
         StoreEpochs epochs = new StoreEpochs(log, delivery, "mysql/master");
         masters = new WriteService(
                 log,
@@ -143,7 +145,7 @@ public final class TestNode implements AutoCloseable {
         metrics.watchRaft(log::status);
         metrics.watchStores(delivery::status);
         metrics.watchWaits(delivery::waits);
-        deliveryCheck = new DeliveryCheck(log, delivery, "internal");
+
         topology = new Topology(
                 log,
                 state.machine(),

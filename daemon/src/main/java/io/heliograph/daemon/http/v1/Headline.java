@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 record Headline(Statement worst, String others, List<Statement> problems) {
 
     /** Delivery lag above which a store is critical, because it may serve a stale master. */
-    private static final double OUTDATED_SECONDS = 30;
+    static final int OUTDATED_SECONDS = 30;
 
     private static final double BEHIND_SECONDS = 10;
     /** Maximum number of names that one statement lists. */
@@ -251,7 +251,14 @@ record Headline(Statement worst, String others, List<Statement> problems) {
 
     private static void add(JsonNode node, List<Problem> problems) {
         String id = node.path("id").asText();
-        if (!node.path("reachable").asBoolean()) {
+        if (node.path("missedMasters").asBoolean()) {
+            problems.add(new Problem(
+                    Kind.OUTDATED,
+                    Severity.CRITICAL,
+                    id,
+                    "it does not respond, and a master has changed since it last did: start it, or keep the applications of its data centre from writing",
+                    ""));
+        } else if (!node.path("reachable").asBoolean()) {
             problems.add(new Problem(
                     Kind.SILENT,
                     Severity.WARNING,

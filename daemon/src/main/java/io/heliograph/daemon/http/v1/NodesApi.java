@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** {@code /v1/node} and {@code /v1/nodes}: the state of this node, and of all members. */
 public final class NodesApi {
@@ -47,9 +48,21 @@ public final class NodesApi {
 
     private ArrayNode list(Map<GroupMember, Optional<ObjectNode>> answers) {
         ArrayNode nodes = Json.array();
-        answers.forEach((member, answer) -> nodes.add(answer.map(json -> json.put("reachable", true))
-                .orElseGet(() -> Json.object().put("id", member.id()).put("reachable", false))));
+        answers.forEach((member, answer) ->
+                nodes.add(answer.map(json -> json.put("reachable", true)).orElseGet(() -> Json.object()
+                        .put("id", member.id())
+                        .put("reachable", false)
+                        .put("missedMasters", hasMissedMasters(member.id())))));
         return nodes;
+    }
+
+    /** Waits as long as for a store that is down, so that the next {@link DeliveryCheck} can find a standby writer. */
+    private boolean hasMissedMasters(String member) {
+        long overdue = System.currentTimeMillis() - TimeUnit.SECONDS.toMillis(Headline.OUTDATED_SECONDS);
+        return node.state().history().all().stream()
+                .anyMatch(change -> change.decidedAt() < overdue
+                        && node.deliveryCheck()
+                                .mayHaveMissed(member, change.revision().index()));
     }
 
     /** This node's own state. */

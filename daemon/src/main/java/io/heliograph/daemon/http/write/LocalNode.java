@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
@@ -30,6 +31,7 @@ public record LocalNode(
         ReplicatedLog log,
         StateMachine machine,
         Delivery delivery,
+        DeliveryCheck deliveryCheck,
         BooleanSupplier caughtUp,
         Supplier<List<NodeWarning>> warnings) {
 

@@ -26,7 +26,7 @@ paths:
       x-role: read
       responses:
         "200":
-          description: Every member. One that does not respond within two seconds has only id, and reachable false.
+          description: Every member. One that does not respond within two seconds has only id, missedMasters, and reachable false.
           content:
             application/json:
               schema:
@@ -1388,6 +1388,9 @@ components:
       required: [reachable]
     UnreachableNode:
       type: object
-      properties: { id: { type: string }, reachable: { const: false } }
-      required: [id, reachable]
+      properties:
+        id: { type: string }
+        reachable: { const: false }
+        missedMasters: { description: "Whether a master has changed since it last responded, over 30 s ago, and no standby writer serves its stores.", type: boolean }
+      required: [id, reachable, missedMasters]
       additionalProperties: false

@@ -196,6 +196,8 @@ class HeadlineTest {
         dc2.put("reachable", false);
         expect(Severity.WARNING, "dc2 does not respond");
         assertThat(Headline.of(nodes, clusters).problems()).hasSize(1);
+        dc2.put("missedMasters", true);
+        expect(Severity.CRITICAL, "dc2 may lead applications to old masters");
     }
 
     @ParameterizedTest

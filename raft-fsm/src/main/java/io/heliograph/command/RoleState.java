@@ -72,7 +72,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** The scheduled events of this new master have yet to be enabled. */
         ENABLE_EVENTS(11),
         /** This new master inherits semi-sync without lossless automatic failover, and has not had enough ACKs yet. */
-        ENABLE_SEMI_SYNC(12);
+        ENABLE_SEMI_SYNC(12),
+        /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
+        NEEDS_PURGED(13);
 
         private final int wireId;
 
@@ -104,8 +106,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         }
     }
 
-    /** The flags for which the leader reconciles a cluster even without automatic failover; a range in the order of declaration. */
-    private static final Set<Flag> PENDING = EnumSet.range(Flag.REPLACED, Flag.ENABLE_SEMI_SYNC);
+    /** The flags for which the leader reconciles a cluster even without automatic failover. */
+    private static final Set<Flag> PENDING = EnumSet.complementOf(
+            EnumSet.of(Flag.MEMBER, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED));
 
     public RoleState {
         Map<HostPort, Server> kept = new HashMap<>(servers);
@@ -213,11 +216,24 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         return protection == Protection.RELEASING_COMMITS ? next : next.with(Protection.UNPROTECTED);
     }
 
+    /**
+     * What a group keeps when it is restored from an old snapshot: the replaced masters, and whether they are to rejoin. Any of them may have been
+     * promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
+     */
+    public RoleState restored() {
+        RoleState next = NONE;
+        for (HostPort server : all(Flag.REPLACED)) {
+            next = next.with(server, Flag.REPLACED).set(server, has(server, Flag.REJOIN), Flag.REJOIN);
+        }
+        return next;
+    }
+
     /** Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced. */
     public RoleState withoutRepointing() {
         return forEach((state, server) -> state.without(
                 server,
                 Flag.REJOIN,
+                Flag.NEEDS_PURGED,
                 Flag.START_RECEIVER,
                 Flag.START_APPLIER,
                 Flag.ENABLE_EVENTS,
@@ -231,7 +247,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     public RoleState withMaster(HostPort old, HostPort master) {
         RoleState next = forEach((state, server) -> {
             List<HostPort> sources = of(server).formerSources();
-            return state.without(server, Flag.ENABLE_EVENTS, Flag.ENABLE_SEMI_SYNC)
+            return state.without(server, Flag.ENABLE_EVENTS, Flag.ENABLE_SEMI_SYNC, Flag.NEEDS_PURGED)
                     .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)
                     .withFormerSources(
                             server,

@@ -1089,10 +1089,14 @@ public final class StateMachine {
         next.raiseLevel(old.level());
         old.desired().all().forEach(next.desired()::put);
         next.desired().snapshotEpoch = old.desired().keepsNewerMasters() ? old.desired().snapshotEpoch : old.epoch();
+        boolean hasAutomatic =
+                old.clusters().all().stream().anyMatch(each -> each.policy().isAutomatic());
         for (RegisteredCluster each : old.clusters().all()) {
+            // without the pause, nothing would hold pending work back until the operator has confirmed the master
+            RoleState kept = hasAutomatic ? each.roles().restored() : RoleState.NONE;
             Monitoring unverified = each.monitoring()
-                    .map(monitoring -> monitoring.withRoles(
-                            RoleState.NONE.withUnverifiedMembers(semiSyncReplicas(each.policy(), each))))
+                    .map(monitoring ->
+                            monitoring.withRoles(kept.withUnverifiedMembers(semiSyncReplicas(each.policy(), each))))
                     .orElse(null);
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());
@@ -1101,8 +1105,7 @@ public final class StateMachine {
         old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
         next.setNotified(old.notified());
-        boolean hasAutomatic =
-                old.clusters().all().stream().anyMatch(each -> each.policy().isAutomatic());
+
         next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
         amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
         next.markRestored(); // again, because RaiseEpoch resets it

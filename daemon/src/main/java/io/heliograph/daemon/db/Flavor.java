@@ -33,6 +33,11 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
         return version.contains("MariaDB") ? new MariaDbFlavor(version) : new MySqlFlavor(version);
     }
 
+    /** The flavor, without a version, of a server that another node has probed: only MySQL's {@link ServerStatus#id} is a UUID. */
+    public static Flavor ofId(String id) {
+        return id.contains("-") ? new MySqlFlavor("") : new MariaDbFlavor("");
+    }
+
     // ---- version
 
     /** {@code MariaDB} or {@code MySQL}; {@link #of} accepts it. */
@@ -79,6 +84,16 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether a killed client keeps its thread for as long as its commit waits for a semi-sync ACK. */
     public abstract boolean keepsKilledCommits();
 
+    /**
+     * Whether a replica could resume from a source, as far as that source's binary log goes back.
+     *
+     * @param purged the transactions that the source has executed, but no longer has in its binary log
+     */
+    public abstract boolean canResume(ServerStatus replica, GtidSet purged);
+
+    /** The variable that lists the purged transactions; empty if only the start of the oldest binary log shows them. */
+    public abstract Optional<String> purgedVariable();
+
     /** Whether {@link ServerStatus#id} is unique beyond one replication topology. */
     public abstract boolean hasUniqueId();
 
@@ -88,7 +103,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     // ---- names
 
     /** {@code master} or {@code source}, as in the options and status columns of replication. */
-    abstract String sourceKeyword();
+    public abstract String sourceKeyword();
 
     /** {@code slave} or {@code replica}, as in the statements and status columns of replication. */
     abstract String replicaKeyword();
@@ -169,6 +184,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     /** What a probe needs for {@link #showReplicaStatus}. */
     public abstract String probePrivilege();
+
+    /** A query whose result changes when an account is created, dropped, or altered, and rarely otherwise. */
+    public abstract String accountsVersionQuery();
 
     /** Lets the admin user see the replication accounts, and which clients {@link #canBypassReadOnly}. */
     public abstract String accountsPrivilege();

@@ -97,10 +97,28 @@ public final class GtidSet {
     GtidSet notBefore(GtidSet position) {
         Map<String, List<long[]>> rest = new HashMap<>(origins());
         position.origins().forEach((origin, reached) -> {
-            String domain = origin.substring(0, origin.indexOf('-') + 1);
+            String domain = domainOf(origin);
             rest.entrySet().removeIf(each -> each.getKey().startsWith(domain) && last(each.getValue()) < last(reached));
         });
         return new GtidSet(rest, null);
+    }
+
+    /** Whether this MariaDB position has, in each domain of the other one, at least its sequence number. */
+    boolean hasReached(GtidSet other) {
+        Map<String, Long> reached = lastByDomain();
+        return other.lastByDomain().entrySet().stream()
+                .allMatch(domain -> reached.getOrDefault(domain.getKey(), 0L) >= domain.getValue());
+    }
+
+    private Map<String, Long> lastByDomain() {
+        Map<String, Long> domains = new HashMap<>();
+        origins().forEach((origin, intervals) -> domains.merge(domainOf(origin), last(intervals), Math::max));
+        return domains;
+    }
+
+    /** Includes the dash that follows the domain. */
+    private static String domainOf(String origin) {
+        return origin.substring(0, origin.indexOf('-') + 1);
     }
 
     private static long last(List<long[]> intervals) {

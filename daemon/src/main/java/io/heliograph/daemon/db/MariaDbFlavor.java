@@ -64,6 +64,17 @@ final class MariaDbFlavor extends Flavor {
         return false;
     }
 
+    /** Sequence numbers grow within a domain, and a server that was restored from a backup lists only the last GTID of each. */
+    @Override
+    public boolean canResume(ServerStatus replica, GtidSet purged) {
+        return replica.position().hasReached(purged);
+    }
+
+    @Override
+    public Optional<String> purgedVariable() {
+        return Optional.empty();
+    }
+
     @Override
     public boolean hasUniqueId() {
         return false;
@@ -75,7 +86,7 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
-    String sourceKeyword() {
+    public String sourceKeyword() {
         return "master";
     }
 
@@ -168,6 +179,11 @@ final class MariaDbFlavor extends Flavor {
     @Override
     public String probePrivilege() {
         return "slave monitor";
+    }
+
+    @Override
+    public String accountsVersionQuery() {
+        return "select sum(crc32(concat(user, host, priv))) as accounts from mysql.global_priv";
     }
 
     @Override

@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 public record MissingPrivileges(List<String> names, String user) {
 
     public static final MissingPrivileges NONE = new MissingPrivileges(List.of(), "");
-    /** The start of every {@link #message}. */
-    public static final String PREFIX = "missing privileges on ";
 
     public boolean isEmpty() {
         return names.isEmpty();
@@ -37,6 +35,6 @@ public record MissingPrivileges(List<String> names, String user) {
     }
 
     public String message(HostPort server) {
-        return PREFIX + server + ": " + grant();
+        return "missing privileges on " + server + ": " + grant();
     }
 }

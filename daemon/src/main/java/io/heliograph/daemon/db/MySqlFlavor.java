@@ -71,6 +71,17 @@ final class MySqlFlavor extends Flavor {
         return true;
     }
 
+    /** MySQL manual, "GTID Auto-Positioning". */
+    @Override
+    public boolean canResume(ServerStatus replica, GtidSet purged) {
+        return replica.executed().contains(purged);
+    }
+
+    @Override
+    public Optional<String> purgedVariable() {
+        return Optional.of("gtid_purged");
+    }
+
     @Override
     public boolean hasUniqueId() {
         return true;
@@ -82,7 +93,7 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    String sourceKeyword() {
+    public String sourceKeyword() {
         return "source";
     }
 
@@ -169,6 +180,12 @@ final class MySqlFlavor extends Flavor {
     @Override
     public String probePrivilege() {
         return "replication client";
+    }
+
+    /** The admin user may not read the password hashes, so this counts the statements that can change them. */
+    @Override
+    public String accountsVersionQuery() {
+        return "show global status where variable_name regexp '^Com_((create|alter|rename|drop)_user|set_password|grant|revoke|revoke_all)$'";
     }
 
     @Override

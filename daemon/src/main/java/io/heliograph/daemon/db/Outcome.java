@@ -10,8 +10,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value null unless the state is {@link State#OK}
  * @param message what went wrong, one line; empty for a success
+ * @param cause {@link Cause#OTHER} for a success
  */
-public record Outcome<T>(State state, @Nullable T value, String message) {
+public record Outcome<T>(State state, @Nullable T value, String message, Cause cause) {
+
+    /** The causes of a failure that a caller treats apart. */
+    public enum Cause {
+        OTHER,
+        /** The server is too old for the query. */
+        UNSUPPORTED_VERSION
+    }
 
     /** What the request says about the server. */
     public enum State {
@@ -27,11 +35,11 @@ public record Outcome<T>(State state, @Nullable T value, String message) {
     }
 
     public static <T> Outcome<T> ok(T value) {
-        return new Outcome<>(State.OK, value, "");
+        return new Outcome<>(State.OK, value, "", Cause.OTHER);
     }
 
     public static <T> Outcome<T> failed(State state, String message) {
-        return new Outcome<>(state, null, message);
+        return new Outcome<>(state, null, message, Cause.OTHER);
     }
 
     public static <T> Outcome<T> refused() {

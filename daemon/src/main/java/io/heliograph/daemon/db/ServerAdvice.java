@@ -38,7 +38,8 @@ public final class ServerAdvice {
     /** Empty if the version is supported. */
     public static Optional<String> unsupportedVersion(Flavor flavor) {
         return flavor.requiredUpgrade()
-                .map(oldest -> "runs version " + flavor.fullVersion + ServerStatus.UNSUPPORTED + oldest + " or newer");
+                .map(oldest -> "runs version " + flavor.fullVersion + ", which is not supported; upgrade it to "
+                        + oldest + " or newer");
     }
 
     /** See {@link ServerStatus#promotionBlockers}. */

@@ -55,9 +55,6 @@ public record ServerStatus(
     /** Placeholder for a server that has not been probed successfully. */
     public static final ServerStatus UNKNOWN = of("", "", GtidSet.NONE);
 
-    /** Part of each blocker or probe error that is caused by the server's version. */
-    public static final String UNSUPPORTED = ", which is not supported; upgrade it to ";
-
     /** With a shorter semi-sync timeout, replication counts as asynchronous. */
     public static final long DAY_MILLIS = 86_400_000;
     /** A longer {@code replica_net_timeout} delays the detection of a dead master. */
@@ -254,6 +251,11 @@ public record ServerStatus(
     public GtidSet ownMissingFrom(ServerStatus other) {
         GtidSet missing = other.history.of(id).subtract(executed());
         return everOriginated().isEmpty() ? missing.notBefore(position) : missing;
+    }
+
+    /** Whether it has yet to apply any of the transactions that another server has purged, and so cannot replicate from that one. */
+    public boolean needsAnyOf(GtidSet purged) {
+        return !flavor().canResume(this, purged);
     }
 
     /** Replication lag behind the first source; -1 if unknown. */

@@ -8,6 +8,7 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,6 +36,9 @@ abstract class ProtectionContract {
 
     /** The documented time until a master commits alone, and from a replica's return to the next write. */
     private static final Duration FIVE_SECONDS = Duration.ofSeconds(5);
+
+    /** Somewhat more than the time between two checks of the replication login. */
+    private static final Duration LOGIN_TEST_INTERVAL = Duration.ofSeconds(35);
 
     @RegisterExtension
     static final SharedGroup NODE =
@@ -81,16 +85,17 @@ abstract class ProtectionContract {
     @Test
     void when_the_old_master_stays_dead_then_the_cluster_survives_a_restart_and_a_second_failover() throws Exception {
         start();
-        killMasterAndExpect(2, "first failover");
-        awaitProtectionBy(3);
+        servers.kill(1);
+        int first = expectAnySuccessor("first failover");
+        awaitProtectionBy(otherThan(first));
         assertThat(numbers("/monitoring/rejoining")).containsExactly(1);
 
         // MariaDB can truncate its last transactions, and then server 3 takes over
         assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
-        servers.kill(2);
-        servers.startAgain(2);
+        servers.kill(first);
+        servers.startAgain(first);
         report("restart of the master in the cooldown, from its return", timeToNextWrite());
-        int replica = master() == 2 ? 3 : 2;
+        int replica = otherThan(master());
         assertNoWriteIsLost();
         awaitProtectionBy(replica);
 
@@ -116,7 +121,7 @@ abstract class ProtectionContract {
                 return false;
             }
         });
-        expectMaster(2, "failover of an isolated master");
+        int replica = otherThan(expectAnySuccessor("failover of an isolated master"));
         servers.network(1).heal();
         eventually("the divergence", () -> assertThat(numbers("/lastOperation/errantServers"))
                 .containsExactly(1));
@@ -129,15 +134,15 @@ abstract class ProtectionContract {
                 .containsExactly("errant-transactions");
 
         heliograph("acknowledge orders");
-        awaitCandidates(3);
-        killMasterAndExpect(3, "second failover, with the old master diverged");
+        awaitCandidates(replica);
+        killMasterAndExpect(replica, "second failover, with the old master diverged");
 
         servers.restore(1);
         heliograph("acknowledge orders --server " + servers.address(1));
         heliograph("rejoin orders " + servers.address(1));
         awaitProtectionBy(1);
         application.stop();
-        eventually("all rows", () -> assertThat(application.rowsOf(0)).isEqualTo(application.rowsOf(2)));
+        eventually("all rows", () -> assertThat(application.rowsOf(0)).isEqualTo(application.rowsOf(replica - 1)));
     }
 
     @Test
@@ -227,6 +232,63 @@ abstract class ProtectionContract {
         assertNoWriteIsLost();
     }
 
+    @Test
+    void when_the_candidate_has_purged_what_a_replica_has_yet_to_apply_then_that_replica_keeps_its_relay_log()
+            throws Exception {
+        start();
+        servers.run(3, "stop replica sql_thread");
+        application.awaitWrites(100);
+        servers.eraseBinaryLogs(2);
+        awaitCandidates(2);
+        String switchover = "switchover orders --candidate " + servers.address(2);
+
+        assertThat(blockersOfSwitchoverTo(2)).containsExactly("purged-transactions");
+        heliograph(switchover + " --ignore purged-transactions");
+
+        expectMaster(2, "switchover to a server without old binary logs");
+        assertThat(conditions()).contains("purged-transactions");
+        assertThat(topology().at("/lastOperation/timeline").toString())
+                .doesNotContain(servers.address(3) + " replicates from");
+        always("its source", SEVERAL_ROUNDS, () -> assertThat("127.0.0.1:" + servers.replicaStatus(3, "Source_Port"))
+                .isEqualTo(servers.address(1)));
+        servers.run(3, "start replica sql_thread");
+        awaitProtectionBy(1, 3);
+        application.stop();
+        eventually("all rows", () -> assertThat(application.rowsOf(2)).isEqualTo(application.rowsOf(1)));
+        eventually("no condition", () -> assertThat(conditions()).isEmpty());
+    }
+
+    @Test
+    void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
+        start();
+
+        String alter = "alter user " + RelayedServers.REPLICATION_USER + "@'%' identified by ";
+        // the first test has passed by then, so that only the change of the account causes another one
+        always("no condition", LOGIN_TEST_INTERVAL, () -> assertThat(
+                        topology().at("/readiness/warnings").toString())
+                .doesNotContain("replication login"));
+
+        servers.run(1, alter + "'another'");
+
+        await("the warning").atMost(LOGIN_TEST_INTERVAL.plus(SOON)).untilAsserted(() -> assertThat(
+                        topology().at("/readiness/warnings").toString())
+                .contains("Access denied", "would commit alone"));
+        assertThat(conditions()).containsExactly("failover-unavailable");
+        servers.run(1, alter + "'" + MariaDbReplicas.PASSWORD + "'");
+        eventually("no condition", () -> assertThat(conditions()).isEmpty());
+    }
+
+    private List<String> blockersOfSwitchoverTo(int candidate) {
+        return node.post(CLUSTER + "/switchover", Map.of("dryRun", true, "candidate", servers.address(candidate)))
+                .orThrow()
+                .path("blockers")
+                .findValuesAsText("name");
+    }
+
+    private List<String> conditions() {
+        return topology().path("conditions").findValuesAsText("name");
+    }
+
     /** For the only replica, whose ACKs the master's commits wait for. Starts it again at the end. */
     private void stopReplicationAndExpectItToStay(int replica) throws SQLException {
         servers.run(replica, "stop replica");
@@ -248,6 +310,18 @@ abstract class ProtectionContract {
     private void killMasterAndExpect(int successor, String event) throws SQLException {
         servers.kill(master());
         expectMaster(successor, event);
+    }
+
+    /** The preferred replica succeeds server 1 only if the other one has not received more. */
+    private int expectAnySuccessor(String event) throws SQLException {
+        eventually(event, () -> assertThat(master()).isNotEqualTo(1));
+        int successor = master();
+        expectMaster(successor, event);
+        return successor;
+    }
+
+    private static int otherThan(int replica) {
+        return replica == 2 ? 3 : 2;
     }
 
     private void expectMaster(int successor, String event) throws SQLException {

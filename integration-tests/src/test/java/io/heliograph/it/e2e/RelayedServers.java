@@ -35,6 +35,9 @@ import java.util.stream.IntStream;
  */
 final class RelayedServers implements AutoCloseable {
 
+    /** The user with which Heliograph repoints replicas. */
+    static final String REPLICATION_USER = "replicator";
+
     enum Product {
         MARIADB,
         MYSQL_8_4
@@ -103,6 +106,8 @@ final class RelayedServers implements AutoCloseable {
                 "grant " + privileges + ", event, process, reload on *.* to " + MariaDbReplicas.ADMIN + "@'%'",
                 "create user " + MariaDbReplicas.APPLICATION + password,
                 "grant all on " + query(number, "select database()") + ".* to " + MariaDbReplicas.APPLICATION + "@'%'",
+                "create user " + REPLICATION_USER + password,
+                "grant replication slave on *.* to " + REPLICATION_USER + "@'%'",
                 either("reset master", Release.V8_4.resetBinaryLogs()),
                 readOnly);
         Files.writeString(
@@ -144,7 +149,8 @@ final class RelayedServers implements AutoCloseable {
     static Map<String, Object> topology() {
         Map<String, Object> login = new HashMap<>(MariaDbReplicas.login(MariaDbReplicas.ADMIN));
         login.put("trust-server-keys", true);
-        return Map.of("interval", "1s", "mysql", login, "replication", MariaDbReplicas.replicationLogin());
+
+        return Map.of("interval", "1s", "mysql", login, "replication", MariaDbReplicas.login(REPLICATION_USER));
     }
 
     /** Sends SIGKILL. Afterwards, its address refuses connections. */
@@ -178,6 +184,16 @@ final class RelayedServers implements AutoCloseable {
         servers.set(number - 1, describe(launch(product == Product.MARIADB ? number : number + servers.size())));
         prepare(number);
         relays.set(number - 1, relayTo(number, network(number).port()));
+    }
+
+    /** Leaves a replica with its data and position, but without its binary logs, as after a clone or a restore. */
+    void eraseBinaryLogs(int number) throws SQLException {
+        if (product == Product.MARIADB) {
+            run(number, "stop replica sql_thread", "reset master", "start replica sql_thread");
+        } else {
+            run(number, "flush binary logs");
+            run(number, "purge binary logs to '" + query(number, "show binary log status") + "'");
+        }
     }
 
     private Connection connect(int number) throws SQLException {

@@ -128,7 +128,7 @@ final class RealPair implements ServerPair {
     String testReplication(ReplicationLogin login) throws ServerError, IOException {
         try (MySqlInspector master = new MySqlInspector(address(1), probe, () -> login)) {
             master.status();
-            return master.testReplicationFrom(address(2), SourceTls.of(read(2)));
+            return master.testReplicationFrom(address(2), SourceTls.of(read(2))).message();
         }
     }
 

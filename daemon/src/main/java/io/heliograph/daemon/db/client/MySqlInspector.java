@@ -71,6 +71,20 @@ public final class MySqlInspector implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
+    /** The transactions that it has executed, but no longer has in its binary log. On MariaDB, this can time out while commits hang. */
+    public synchronized GtidSet purged() throws ServerError, IOException {
+        return PurgedTransactions.read(admin);
+    }
+
+    /** An opaque text that changes when an account changes, or the server restarts. Without the privilege to tell, only restarts change it. */
+    public synchronized String accountsVersion() throws IOException {
+        try {
+            return admin.last().run() + admin.run(admin.flavor().accountsVersionQuery());
+        } catch (ServerError e) {
+            return admin.last().run();
+        }
+    }
+
     /** Whether a power failure can remove commits from its binary log. */
     public synchronized boolean defersBinlogSync() throws ServerError, IOException {
         return !admin.run("select 1 from dual where @@global.sync_binlog <> 1").isEmpty();
@@ -170,9 +184,9 @@ public final class MySqlInspector implements AutoCloseable {
      * that applies nothing, and leaves the existing channel alone.
      *
      * @param tls the options that the other server has as a replica, which this one would copy
-     * @return the error; empty on success
      */
-    public synchronized String testReplicationFrom(HostPort source, SourceTls tls) throws ServerError, IOException {
+    public synchronized ReplicationTest testReplicationFrom(HostPort source, SourceTls tls)
+            throws ServerError, IOException {
         return new TestChannel(admin).test(source, tls, replication.get());
     }
 

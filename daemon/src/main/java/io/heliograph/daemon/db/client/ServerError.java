@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.Outcome;
 import io.heliograph.kv.ServerText;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ public final class ServerError extends Exception {
      * @param flavor has no version if the server has rejected the host before its handshake
      */
     record Denial(String user, String client, Flavor flavor) {}
+
+    /** The code of a server that is too old for a query. No server sends it. */
+    static final String UNSUPPORTED_VERSION = "unsupported version";
 
     private final String code;
     private final transient @Nullable Denial denial;
@@ -58,6 +62,14 @@ public final class ServerError extends Exception {
     @Nullable
     Denial denial() {
         return denial;
+    }
+
+    <T> Outcome<T> toOutcome() {
+        return new Outcome<>(
+                Outcome.State.ERROR,
+                null,
+                String.valueOf(getMessage()),
+                code.equals(UNSUPPORTED_VERSION) ? Outcome.Cause.UNSUPPORTED_VERSION : Outcome.Cause.OTHER);
     }
 
     String code() {

@@ -17,7 +17,7 @@ public interface ServerRequest<T> {
         } catch (IOException e) {
             return Outcome.failed(Outcome.State.UNREACHABLE, String.valueOf(e.getMessage()));
         } catch (ServerError e) {
-            return Outcome.failed(Outcome.State.ERROR, String.valueOf(e.getMessage()));
+            return e.toOutcome();
         } catch (RuntimeException e) {
             return Outcome.failed(Outcome.State.ERROR, ServerError.describeInvalid(e));
         }

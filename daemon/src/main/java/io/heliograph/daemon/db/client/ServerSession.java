@@ -104,7 +104,9 @@ final class ServerSession implements AutoCloseable {
                 throw error;
             }
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            String message = Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+            String message = cause instanceof TimeoutException
+                    ? "no response in time"
+                    : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
             throw cause instanceof CancellationException ? new NotSent(message) : new IOException(message, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -161,7 +161,7 @@ final class StatusQueries {
                     error.code(), "the user needs the privilege " + Privileges.forProbe(flavor, isGroup));
         } else if (cause instanceof ServerError error && error.code().equals(SYNTAX_ERROR)) {
             cause = ServerAdvice.unsupportedVersion(flavor)
-                    .map(text -> new ServerError(SYNTAX_ERROR, "it " + text))
+                    .map(text -> new ServerError(ServerError.UNSUPPORTED_VERSION, "it " + text))
                     .orElse(error);
         }
         return new CompletionException(cause);

@@ -21,6 +21,10 @@ final class TestChannel {
     /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
     private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
 
+    /** Receiver errors before a login; 0 while the first attempt lasts. */
+    private static final Set<String> CONNECTION_ERRORS =
+            Set.of("0", "1040", "1053", "2002", "2003", "2005", "2006", "2013");
+
     private static final String NAME = DatabaseProbe.TEST_CHANNEL;
     private static final String LOCK = AdminSession.LOCK + " rehearsal";
 
@@ -31,10 +35,10 @@ final class TestChannel {
     }
 
     /**
-     * Returns the error; empty on success. A server denies a user with {@code REQUIRE SSL} as if its password were wrong, so a login that is
+     * A server denies a user with {@code REQUIRE SSL} as if its password were wrong, so a login that is
      * denied without TLS is repeated with it.
      */
-    String test(HostPort source, SourceTls replicaTls, @Nullable ReplicationLogin login)
+    ReplicationTest test(HostPort source, SourceTls replicaTls, @Nullable ReplicationLogin login)
             throws ServerError, IOException {
         admin.run("select get_lock('" + LOCK + "', 5) as done");
         try {
@@ -44,16 +48,18 @@ final class TestChannel {
             if (isDenied(status) && !tls.isEnabled()) {
                 drop();
                 if (isReceiving(connect(source, login, SourceTls.unverified(true)))) {
-                    return admin.address() + " cannot replicate from " + source
-                            + ": the replication user requires TLS, which " + source
-                            + " does not use as a replica; set "
-                            + admin.flavor().sourceOption(SourceTls.ENABLED) + " = 1 on every replica";
+                    return failed(
+                            ReplicationTest.Result.REFUSED,
+                            source,
+                            "the replication user requires TLS, which " + source
+                                    + " does not use as a replica; set "
+                                    + admin.flavor().sourceOption(SourceTls.ENABLED) + " = 1 on every replica");
                 }
             }
+            String error = status.getOrDefault("Last_IO_Error", "");
             return isReceiving(status)
-                    ? ""
-                    : admin.address() + " cannot replicate from " + source + ": "
-                            + status.getOrDefault("Last_IO_Error", "no connection in time");
+                    ? ReplicationTest.PASSED
+                    : failed(resultOf(status), source, error.isEmpty() ? "no connection in time" : error);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new NotSent("this node is shutting down");
@@ -61,6 +67,17 @@ final class TestChannel {
             drop();
             admin.run("select release_lock('" + LOCK + "') as done");
         }
+    }
+
+    private ReplicationTest failed(ReplicationTest.Result result, HostPort source, String cause) {
+        return new ReplicationTest(result, admin.address() + " cannot replicate from " + source + ": " + cause);
+    }
+
+    private static ReplicationTest.Result resultOf(Map<String, String> status) {
+        if (CONNECTION_ERRORS.contains(status.getOrDefault("Last_IO_Errno", "0"))) {
+            return ReplicationTest.Result.NO_CONNECTION;
+        }
+        return isDenied(status) ? ReplicationTest.Result.ACCESS_DENIED : ReplicationTest.Result.REFUSED;
     }
 
     /** Starts the receiver, and returns the channel's status once it is conclusive, or the time is up. */

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -45,6 +46,15 @@ public sealed interface Call<R> {
 
     /** Lists the privileges that this node's user lacks, as a switchover's preflight check does. Takes no lock. */
     record ReadMissingPrivileges(HostPort server) implements Call<Outcome<MissingPrivileges>> {}
+
+    /** Reads the transactions that a server has executed, but no longer has in its binary log. Takes no lock. */
+    record ReadPurged(HostPort server) implements Call<Outcome<GtidSet>> {}
+
+    /**
+     * Tests whether a replica, once promoted, would accept this node's replication login. Returns why it would not, in one line; empty if it
+     * would. Takes no lock, but can open a temporary replication channel on the master.
+     */
+    record TestReplicationLogin(String alias, HostPort master, HostPort replica) implements Call<Outcome<String>> {}
 
     /** True if this node was the leader after the call began, and has applied everything that was committed before. */
     record Barrier() implements Call<Boolean> {}

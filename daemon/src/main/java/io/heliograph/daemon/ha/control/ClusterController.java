@@ -31,6 +31,7 @@ import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.Isolation;
+import io.heliograph.daemon.ha.rules.Ranking;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.daemon.ha.rules.Round;
@@ -71,8 +72,10 @@ final class ClusterController {
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
     private static final Duration PRIVILEGES_INTERVAL = Duration.ofMinutes(1);
-    /** While privileges are missing, so that the operator sees the effect of the grant. */
-    private static final Duration MISSING_PRIVILEGES_INTERVAL = Duration.ofSeconds(5);
+    /** While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair. */
+    private static final Duration AWAIT_REPAIR_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration REPLICATION_LOGIN_INTERVAL = Duration.ofSeconds(30);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
     /** Between two rounds while the probes show work, and the locked reads show none. */
@@ -115,7 +118,14 @@ final class ClusterController {
         /** See {@link Candidates.Observations#excluded}. */
         private Set<HostPort> excluded = Set.of();
 
-        Tenure(HostPort master) {
+        /** See {@link Candidates.Observations#replicationLoginProblem}. */
+        private String replicationLoginProblem = "";
+
+        /** When that is tested next; null while a test runs. */
+        private @Nullable Moment nextLoginTest;
+
+        Tenure(HostPort master, Moment since) {
+            this.nextLoginTest = since.plus(REPLICATION_LOGIN_INTERVAL);
             this.master = master;
             this.evidence = new Evidence(master);
         }
@@ -181,6 +191,7 @@ final class ClusterController {
             if (cluster.needsReconciling()) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
+                    testReplicationLogin(cluster);
                 }
                 result.value()
                         .result()
@@ -353,12 +364,12 @@ final class ClusterController {
 
     /** See {@link Conditions#handicaps}. */
     List<Blocker> handicaps() {
-        return missingPrivileges.isEmpty()
-                ? List.of()
-                : cluster()
-                        .map(cluster -> assess(context.state(), cluster, ownView(cluster))
-                                .handicaps())
-                        .orElse(List.of());
+        return cluster()
+                .filter(cluster -> !missingPrivileges.isEmpty()
+                        || !tenure(cluster).replicationLoginProblem.isEmpty())
+                .map(cluster ->
+                        assess(context.state(), cluster, ownView(cluster)).handicaps())
+                .orElse(List.of());
     }
 
     /** Empty unless this node has demoted the master, and still has no quorum. */
@@ -631,7 +642,8 @@ final class ClusterController {
     }
 
     private Candidates.Observations observations(RegisteredCluster cluster) {
-        return new Candidates.Observations(missingPrivileges, tenure(cluster).excluded);
+        return new Candidates.Observations(
+                missingPrivileges, tenure(cluster).excluded, tenure(cluster).replicationLoginProblem);
     }
 
     /**
@@ -709,10 +721,42 @@ final class ClusterController {
                         .filter(missing -> !missing.isEmpty())
                         .ifPresent(missing -> missingPrivileges.put(server, missing));
                 if (wasMissing || missingPrivileges.containsKey(server)) {
-                    nextPrivilegeCheck.put(server, result.sent().plus(MISSING_PRIVILEGES_INTERVAL));
+                    nextPrivilegeCheck.put(server, result.sent().plus(AWAIT_REPAIR_INTERVAL));
                 }
             });
         }
+    }
+
+    /** The test can open a channel on the master, so it waits while that is the operator's. One that gets no answer leaves the last result. */
+    private void testReplicationLogin(RegisteredCluster cluster) {
+        Tenure current = tenure(cluster);
+        long millis = context.now().millis();
+        if (!cluster.policy().isAutomatic()) {
+            current.replicationLoginProblem = "";
+            return;
+        }
+        if (current.nextLoginTest == null
+                || !context.hasCome(current.nextLoginTest)
+                || cluster.isReparenting()
+                || context.state().pausedUntil(cluster) > millis
+                || cluster.isInMaintenance(current.master, millis)) {
+            return;
+        }
+        ClusterView view = ownView(cluster);
+        new Ranking(cluster, view)
+                .best(Candidates.forReadiness(cluster, view, observations(cluster), millis)
+                        .eligible())
+                .ifPresent(candidate -> {
+                    current.nextLoginTest = null;
+                    context.call(new Call.TestReplicationLogin(alias, current.master, candidate), result -> {
+                        result.value().result().ifPresent(problem -> current.replicationLoginProblem = problem);
+                        current.nextLoginTest = result.received()
+                                .plus(
+                                        current.replicationLoginProblem.isEmpty()
+                                                ? REPLICATION_LOGIN_INTERVAL
+                                                : AWAIT_REPAIR_INTERVAL);
+                    });
+                });
     }
 
     private boolean isFresh(@Nullable Sample<?> sample, Duration limit) {
@@ -735,7 +779,7 @@ final class ClusterController {
         Tenure current = tenure;
         if (current == null || !current.master.equals(cluster.master().address())) {
             previousTenure = current;
-            current = new Tenure(cluster.master().address());
+            current = new Tenure(cluster.master().address(), context.moment());
             tenure = current;
         }
         return current;

@@ -31,7 +31,7 @@ final class Reconciler {
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** When any of these changes, the leader forgets the results of its own operations. */
-    private record Epoch(long term, HostPort master, long reparentId, boolean isDemoting) {}
+    private record Scope(long term, HostPort master, long reparentId, boolean isDemoting) {}
 
     private final String alias;
     private final Context context;
@@ -44,7 +44,7 @@ final class Reconciler {
     /** The last error on each server, so that retries do not repeat it in the log. */
     private final Map<HostPort, String> errors = new HashMap<>();
 
-    private @Nullable Epoch epoch;
+    private @Nullable Scope scope;
 
     Reconciler(String alias, Context context, AdminLoop loop) {
         this.alias = alias;
@@ -75,13 +75,16 @@ final class Reconciler {
 
     private void enter(RegisteredCluster cluster) {
         Reparent reparent = cluster.reparentOrNull();
-        Epoch current = new Epoch(
+        Scope current = new Scope(
                 context.leaderTerm(),
                 cluster.master().address(),
                 reparent == null ? 0 : reparent.id(),
                 cluster.isDemoting());
-        if (!current.equals(epoch)) {
-            epoch = current;
+        if (!current.equals(scope)) {
+            if (scope == null || scope.reparentId() != current.reparentId()) {
+                memory.purged().forget();
+            }
+            scope = current;
             memory.forgetWork();
         }
     }
@@ -108,7 +111,7 @@ final class Reconciler {
                 () -> pause);
     }
 
-    /** Commits a new {@link RoleState}, or starts to read the disabled events. Returns true for a commit, which ends the round. */
+    /** Commits a new {@link RoleState}, or starts the reads that need no lock. Returns true for a commit, which ends the round. */
     boolean perform(RegisteredCluster cluster, List<Action> actions) {
         for (Action action : actions) {
             if (action instanceof Action.CommitRoles record) {
@@ -124,11 +127,17 @@ final class Reconciler {
                         Duration.ZERO);
                 return true;
             } else if (action instanceof Action.ReadDisabledEvents read) {
-                Epoch asked = epoch;
+                Scope asked = scope;
                 context.call(new Call.ReadDisabledEvents(read.server()), events -> events.value()
                         .result()
-                        .filter(unused -> Objects.equals(asked, epoch))
+                        .filter(unused -> Objects.equals(asked, scope))
                         .ifPresent(memory::setDisabledEvents));
+            } else if (action instanceof Action.ReadPurged read
+                    && memory.purged().begin(read)) {
+                context.call(new Call.ReadPurged(read.server()), result -> {
+                    memory.purged().completed(read, result);
+                    loop.hurry();
+                });
             }
         }
         return false;
@@ -136,9 +145,9 @@ final class Reconciler {
 
     /** Receives the results of the operations that this round starts. One that outlasts its reparent or term says nothing about the next. */
     BiConsumer<Action.Run, Sample<? extends Outcome<?>>> completion() {
-        Epoch started = epoch;
+        Scope started = scope;
         return (run, result) -> {
-            if (Objects.equals(started, epoch)) {
+            if (Objects.equals(started, scope)) {
                 memory.completed(run, result);
             }
         };
@@ -182,6 +191,12 @@ final class Reconciler {
                         Level.WARN,
                         "Rejoin of " + server + " in " + alias + " failed: it has transactions that " + master
                                 + " lacks"));
+        next.all(Flag.NEEDS_PURGED).stream()
+                .filter(server -> !before.has(server, Flag.NEEDS_PURGED))
+                .forEach(server -> context.log(
+                        Level.WARN,
+                        "Repointing of " + server + " in " + alias + " postponed: it needs transactions that " + master
+                                + " has purged"));
         if (before.protection() != next.protection()) {
             context.log(
                     next.isProtected() ? Level.INFO : Level.WARN,

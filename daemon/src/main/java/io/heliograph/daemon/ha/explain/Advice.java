@@ -41,6 +41,8 @@ public final class Advice {
             case REPLICA_LAGGING -> "find out why its applier is slow";
             case ERRANT_TRANSACTIONS -> "save them with mysqlbinlog or mariadb-binlog, then rebuild the server and rejoin it; or remove it with "
                     + remove;
+            case PURGED_TRANSACTIONS -> "do not repoint it; the leader does that when its applier has got that far. If neither its relay log nor its"
+                    + " source has them, rebuild it";
             case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
                     + " stopped if it dies";
             case IDENTITY_CHANGED -> accept;

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -121,7 +122,7 @@ public final class Commands {
      * @param status needs only the server's id, which the nodes exchange
      */
     public static String disableSemiSync(HostPort master, ServerStatus status) {
-        String role = status.id().contains("-") ? "source" : "master"; // only MySQL has a UUID
+        String role = Flavor.ofId(status.id()).sourceKeyword();
         return mysql(master, "set global rpl_semi_sync_" + role + "_enabled = 0");
     }
 

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.model;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +22,20 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
 
     public Blocker(Kind kind, String message) {
         this(kind, null, message, "");
+    }
+
+    /**
+     * A blocker without a command, whose message begins with the server's address.
+     *
+     * @param predicate continues a sentence whose subject is the server
+     */
+    public static Blocker about(Kind kind, HostPort server, String predicate) {
+        return new Blocker(kind, server, server + " " + predicate, "");
+    }
+
+    /** As {@link #text}, for a list under the server's address: without that address, if the message begins with it. */
+    public String textWithoutSubject() {
+        return text().replaceFirst("^" + Pattern.quote(server + " "), "");
     }
 
     /** The message, followed by the command. */
@@ -94,6 +108,8 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         SUSPECTED_ERRANT_TRANSACTIONS(true),
         EVENT_SCHEDULER_OFF(false),
         REPLICATION_TEST_FAILED(false),
+        /** Another replica needs transactions that the candidate has purged. Never blocks a failover. */
+        PURGED_TRANSACTIONS(true),
 
         // any server
         PROBE_FAILED(false),
@@ -114,11 +130,6 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         /** Whether the operator may override it, with {@code switchover --ignore} or {@code failover --force}. */
         public boolean isIgnorable() {
             return isIgnorable;
-        }
-
-        /** This kind, unless the problem that a probe has found is the server's version. */
-        public Kind about(String problem) {
-            return !isIgnorable && problem.contains(ServerStatus.UNSUPPORTED) ? UNSUPPORTED_VERSION : this;
         }
 
         /** The name in kebab case, such as {@code older-version}. */

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param proposal the promotion that the nodes have detected, until it is published; null for none
  * @param readiness null for PostgreSQL, and on a node without a login. With automatic failover off, it says what would happen if it
  *     were on
+ * @param verdict what the nodes have concluded about the master, in one line; says why a reported promotion is not published
  */
 public record ClusterStatus(
-        List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness) {
+        List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness, String verdict) {
 
     /** Of a cluster that has not been evaluated yet. */
     public static final ClusterStatus INITIAL = new ClusterStatus(List.of(), null, null);
@@ -23,6 +24,10 @@ public record ClusterStatus(
 
     public ClusterStatus {
         conditions = List.copyOf(conditions);
+    }
+
+    public ClusterStatus(List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness) {
+        this(conditions, proposal, readiness, Condition.NONE.description());
     }
 
     /** The first of the most severe conditions, for a summary; of the kind {@link Condition#NONE} if there is none. */

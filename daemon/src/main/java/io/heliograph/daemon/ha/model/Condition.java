@@ -8,7 +8,7 @@ public enum Condition {
     SWITCHOVER_RUNNING(Severity.WARNING, "a switchover is in progress"),
     FAILOVER_RUNNING(Severity.WARNING, "a failover is in progress"),
     DEAD_MASTER(Severity.CRITICAL, "the master is unreachable, and no replica has been promoted"),
-    MASTER_IN_MAINTENANCE(Severity.WARNING, "the master is unreachable, and is in maintenance"),
+    MASTER_IN_MAINTENANCE(Severity.CRITICAL, "the master is unreachable, and is in maintenance"),
     UNREACHABLE_MASTER(
             Severity.CRITICAL, "the master is unreachable for Heliograph, but a replica is still connected to it"),
     MASTER_UNMONITORED(Severity.WARNING, "the published master is not one of the monitored servers"),
@@ -28,6 +28,8 @@ public enum Condition {
     REPLICATION_STOPPED(Severity.WARNING, "replication has stopped on a replica"),
     REPLICA_LAGGING(Severity.WARNING, "a replica has high replication lag"),
     ERRANT_TRANSACTIONS(Severity.WARNING, "a server has transactions that the master lacks"),
+    PURGED_TRANSACTIONS(
+            Severity.WARNING, "a replica needs transactions that the master has purged from its binary log"),
     ACKS_AT_STARTUP(
             Severity.WARNING, "a replica sends semi-sync ACKs from its start, before the leader has admitted it"),
     IDENTITY_CHANGED(Severity.CRITICAL, "a different server responds at a known address"),

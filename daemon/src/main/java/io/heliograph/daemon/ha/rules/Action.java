@@ -41,6 +41,13 @@ public sealed interface Action {
     record ReadDisabledEvents(HostPort server) implements Action {}
 
     /**
+     * Reads the transactions that a server can no longer send, unless that read is running.
+     *
+     * @param run identifies the server's process
+     */
+    record ReadPurged(HostPort server, String run) implements Action {}
+
+    /**
      * Starts a hook, unless one is running. The rules repeat this action until the hook has ended.
      *
      * @param newMaster null if a failover has no candidate yet

@@ -429,10 +429,17 @@ public record Assessment(
 
     /** What would keep a failover from fencing or repointing a server. */
     public List<Blocker> handicaps() {
-        return Stream.concat(Stream.of(master()), replicas())
+        List<Blocker> handicaps = new ArrayList<>();
+        if (!observations.replicationLoginProblem().isEmpty()) {
+            handicaps.add(new Blocker(
+                    Blocker.Kind.REPLICATION_TEST_FAILED,
+                    "the replication login does not work: " + observations.replicationLoginProblem()
+                            + "; correct topology.replication, or the account"));
+        }
+        Stream.concat(Stream.of(master()), replicas())
                 .filter(server -> !missingOn(server).isEmpty())
-                .map(server -> privilegeBlocker(server, ""))
-                .toList();
+                .forEach(server -> handicaps.add(privilegeBlocker(server, "")));
+        return handicaps;
     }
 
     private List<String> warnings(Candidates candidates, List<HostPort> safe) {
@@ -478,8 +485,9 @@ public record Assessment(
     /** What would be wrong after this candidate had been promoted; empty if the cluster would still be protected. */
     private Optional<String> forecast(HostPort candidate) {
         List<HostPort> remaining = replicas()
-                .filter(server ->
-                        !server.equals(candidate) && at(server).server().isReplicating())
+                .filter(server -> !server.equals(candidate)
+                        && at(server).server().isReplicating()
+                        && observations.replicationLoginProblem().isEmpty())
                 .toList();
         if (isAsynchronous()) {
             return remaining.isEmpty()

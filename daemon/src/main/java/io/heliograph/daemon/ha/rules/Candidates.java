@@ -113,10 +113,14 @@ public final class Candidates {
      * @param missingPrivileges by server; no entry if none are missing, or that is unknown
      * @param excluded the replicas that readiness excluded when the master last responded. Replication lag and stopped threads are no
      *     longer faults once the master is dead
+     * @param replicationLoginProblem why a new master would refuse this node's replication login; empty if it would not, or that is unknown
      */
-    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, Set<HostPort> excluded) {
+    public record Observations(
+            Map<HostPort, MissingPrivileges> missingPrivileges,
+            Set<HostPort> excluded,
+            String replicationLoginProblem) {
 
-        public static final Observations NONE = new Observations(Map.of(), Set.of());
+        public static final Observations NONE = new Observations(Map.of(), Set.of(), "");
 
         MissingPrivileges missingOn(HostPort server) {
             return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);
@@ -125,7 +129,7 @@ public final class Candidates {
 
     private record Fault(Blocker blocker, Condition condition) {
         Fault(Kind kind, String message, Condition condition) {
-            this(new Blocker(kind.about(message), message), condition);
+            this(new Blocker(kind, message), condition);
         }
     }
 
@@ -217,7 +221,7 @@ public final class Candidates {
     }
 
     /** The reachable replicas that can have transactions of the master, even if they are excluded. */
-    List<HostPort> members() {
+    List<HostPort> belowMaster() {
         return matching(each -> view.isReachable(each.server()) && !each.has(Kind.WRONG_SOURCE));
     }
 
@@ -372,17 +376,25 @@ public final class Candidates {
                     new Fault(Kind.UNRELATED_DATA, "has the data of another cluster", Condition.ERRANT_TRANSACTIONS));
         }
         replicationFault(server).ifPresent(faults::add);
-        for (List<String> reasons : List.of(status.replicationBlockers(), status.promotionBlockers())) {
-            if (!reasons.isEmpty()) {
-                faults.add(new Fault(Kind.REPLICATION_SETTINGS, String.join("; it ", reasons), Condition.NONE));
-            }
-        }
+        settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
+        settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
         errantFault(server).ifPresent(faults::add);
         // on a faulty replica, these are mostly consequences
         if (masterProbe.writable() && faults.isEmpty()) {
             lagFault(status).or(() -> suspectedErrantFault(server)).ifPresent(faults::add);
         }
         return faults;
+    }
+
+    /** The kind of a server's {@link ServerStatus#replicationBlockers}. */
+    public static Kind kindOfSettings(ServerStatus status) {
+        return status.flavor().requiredUpgrade().isPresent() ? Kind.UNSUPPORTED_VERSION : Kind.REPLICATION_SETTINGS;
+    }
+
+    private static Optional<Fault> settingsFault(Kind kind, List<String> reasons) {
+        return reasons.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Fault(kind, String.join("; it ", reasons), Condition.NONE));
     }
 
     private static Fault unusable(ProbeResult probe) {

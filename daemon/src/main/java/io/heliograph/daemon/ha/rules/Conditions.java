@@ -62,7 +62,9 @@ public record Conditions(
                         .findFirst()
                         .orElse(now)))
                 .toList();
-        return new ClusterStatus(conditions, diagnosis.verdict().masterOrNull(), readiness);
+        ActiveCondition ofMaster = diagnosis.ofMaster();
+        String verdict = ofMaster == null ? diagnosis.verdict().description() : ofMaster.message();
+        return new ClusterStatus(conditions, diagnosis.verdict().masterOrNull(), readiness, verdict);
     }
 
     private List<ActiveCondition> list() {
@@ -70,10 +72,19 @@ public record Conditions(
             return Stream.ofNullable(diagnosis.ofMaster()).toList();
         }
         List<ActiveCondition> all = new ArrayList<>();
+        List<HostPort> postponed = cluster.roles().all(RoleState.Flag.NEEDS_PURGED);
+        postponed.forEach(server -> all.add(needsPurged(server)));
         if (isCurrent()) {
-            all.addAll(diagnosis.ofReplicas());
+            diagnosis.ofReplicas().stream()
+                    // repairing its replication would discard its relay log
+                    .filter(fault -> fault.kind() != Condition.REPLICATION_STOPPED
+                            || postponed.stream().noneMatch(server -> server.equals(fault.server())))
+                    .forEach(all::add);
         }
-        ofReparent().or(this::ofMaster).ifPresent(all::add);
+        // a second writable server is no consequence of the replicas' faults, and harms more than they do
+        ofReparent()
+                .or(this::ofMaster)
+                .ifPresent(each -> all.add(each.kind() == Condition.SPLIT_BRAIN ? 0 : all.size(), each));
         if (isCommittingAlone()) {
             all.add(committingAlone());
         }
@@ -197,6 +208,15 @@ public record Conditions(
                 .findFirst()
                 .or(() -> faults.stream().findFirst())
                 .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, "automatic failover is unavailable", blocker));
+    }
+
+    private ActiveCondition needsPurged(HostPort server) {
+        return new ActiveCondition(
+                Condition.PURGED_TRANSACTIONS,
+                server,
+                server + " needs transactions that " + master() + " has purged from its binary log: "
+                        + Advice.text(Condition.PURGED_TRANSACTIONS, cluster.alias(), server),
+                "");
     }
 
     private ActiveCondition acksAtStartup(HostPort server) {

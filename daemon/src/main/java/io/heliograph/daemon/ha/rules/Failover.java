@@ -64,7 +64,7 @@ final class Failover {
         this.replicas = round.candidates();
         this.members = Stream.concat(
                         Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
-                        replicas.members().stream())
+                        replicas.belowMaster().stream())
                 .toList();
         this.candidates = withoutDrawbacks(replicas.eligible());
         this.donors = Stream.concat(
@@ -296,6 +296,13 @@ final class Failover {
         return Round.firstOf(
                 () -> drain(receiver),
                 () -> drain(donor),
+                () -> round.roles().needsPurged(receiver, donor)
+                        ? List.of(new Action.Wait(new Blocker(
+                                Blocker.Kind.POSSIBLE_DATA_LOSS,
+                                receiver,
+                                receiver + " needs transactions that " + donor + " has purged from its binary log",
+                                force(receiver))))
+                        : List.of(),
                 () -> Round.run(
                         receiver,
                         new Operation.Repoint(

@@ -131,13 +131,18 @@ public final class Preflight {
                 .orElse("");
     }
 
-    /** Records a blocker, unless the request ignores it. */
+    /** Records a blocker of the whole cluster, unless the request ignores it. */
     public void block(Kind kind, String message) {
+        block(kind, null, message);
+    }
+
+    /** As {@link #block(Kind, String)}, about one server. */
+    public void block(Kind kind, @Nullable HostPort server, String message) {
         if (!kind.isIgnorable()) {
-            blockers.add(new Blocker(kind.about(message), message));
+            blockers.add(new Blocker(kind, server, message, ""));
         } else if (!request.ignores(kind)) {
             String option = request.isFailover() ? "--force" : "--ignore " + kind.text();
-            blockers.add(new Blocker(kind, message + "; to proceed anyway, add " + option));
+            blockers.add(new Blocker(kind, server, message + "; to proceed anyway, add " + option, ""));
         }
     }
 
@@ -200,6 +205,7 @@ public final class Preflight {
                 if (Flavor.isOlder(its.version(), status(to).version())) {
                     block(
                             Kind.OLDER_VERSION,
+                            other,
                             other + " runs an older version than " + to + ", and may fail to replicate from it");
                 }
             });
@@ -211,7 +217,7 @@ public final class Preflight {
         if (!statuses.containsKey(server)) {
             blockProbeFailed(server);
         } else if (view.isReachable(server)) {
-            replica.blockers().forEach(each -> block(each.kind(), server + " " + each.message()));
+            replica.blockers().forEach(each -> block(each.kind(), server, server + " " + each.message()));
         }
     }
 
@@ -221,15 +227,34 @@ public final class Preflight {
         if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
             block(
                     Kind.IDENTITY_CHANGED,
+                    server,
                     server + " has other data than before: to accept it, run "
                             + Commands.acceptServer(cluster.alias(), server));
         }
         if (!server.equals(to)) {
-            status.replicationBlockers().forEach(reason -> block(Kind.REPLICATION_SETTINGS, server + " " + reason));
+            status.replicationBlockers()
+                    .forEach(reason -> block(Candidates.kindOfSettings(status), server, server + " " + reason));
         }
         if (isSemiSync() && !status.supportsSemiSync()) {
-            block(Kind.MISSING_PLUGIN, server + " lacks the plugins for semi-synchronous replication");
+            block(Kind.MISSING_PLUGIN, server, server + " lacks the plugins for semi-synchronous replication");
         }
+    }
+
+    /**
+     * Blocks a switchover that would leave a replica behind.
+     *
+     * @param purged what the {@link #candidate} no longer has in its binary log
+     */
+    public void checkPurged(GtidSet purged) {
+        statuses.forEach((server, status) -> {
+            if (!server.equals(candidate) && !status.sources().isEmpty() && status.needsAnyOf(purged)) {
+                block(
+                        Kind.PURGED_TRANSACTIONS,
+                        server,
+                        server + " needs transactions that " + candidate
+                                + " has purged from its binary log, and would keep its source until it has applied them");
+            }
+        });
     }
 
     // ---- data loss
@@ -263,9 +288,14 @@ public final class Preflight {
             if (!statuses.containsKey(server) && !isExempt) {
                 block(
                         Kind.POSSIBLE_DATA_LOSS,
+                        server,
                         server + " is unreachable, and may have transactions that the other replicas lack");
             }
-            if (to == null || !view.isReachable(to) || !view.isReachable(server) || willHave(to, server)) {
+            if (to == null
+                    || !view.isReachable(to)
+                    || !view.isReachable(server)
+                    || willHave(to, server)
+                    || hasOnlyErrantBeyond(server, to)) {
                 continue;
             }
             if (!isBest
@@ -279,6 +309,15 @@ public final class Preflight {
                         Commands.forceFailover(cluster.alias(), to)));
             }
         }
+    }
+
+    /** Whether a server outside the master's replication tree is ahead only by its own writes. It keeps them, and the master never had them. */
+    private boolean hasOnlyErrantBeyond(HostPort server, HostPort to) {
+        ServerStatus status = status(server);
+        return candidates.has(server, Kind.WRONG_SOURCE)
+                && !cluster.isReparenting()
+                && status.everOriginated()
+                        .contains(status.retrieved().subtract(status(to).retrieved()));
     }
 
     /** Whether the log shows that a server has none of the master's writes alone. */
@@ -367,7 +406,9 @@ public final class Preflight {
 
     private void blockProbeFailed(HostPort server) {
         block(
-                Kind.PROBE_FAILED,
+                outcome(server).cause() == Outcome.Cause.UNSUPPORTED_VERSION
+                        ? Kind.UNSUPPORTED_VERSION
+                        : Kind.PROBE_FAILED,
                 "the probe of " + server + " failed: " + outcome(server).message());
     }
 }

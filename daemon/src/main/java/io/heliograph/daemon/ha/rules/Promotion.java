@@ -45,7 +45,7 @@ final class Promotion {
                         this::checkForRival,
                         this::fenceOldMaster,
                         this::promoteMaster)
-                : complete(reconciling.isEmpty() && round.at(master).writable());
+                : complete(reconciling.isEmpty() && round.at(master).writable() && !isAnyServerBusy());
     }
 
     // ---- promoting
@@ -109,6 +109,13 @@ final class Promotion {
 
     // ---- repointing
 
+    /** Whether a server that is to be repointed has missed this round although it is alive, most likely because it is being repointed. */
+    private boolean isAnyServerBusy() {
+        return cluster.roles().all(Flag.REJOIN).stream()
+                .anyMatch(server -> round.at(server).state() == ProbeResult.State.UNREACHABLE
+                        && round.probes().isReachable(server));
+    }
+
     /** Whatever is left after {@link Attempt#TIMEOUT} stays pending in the {@link RoleState}. */
     private List<Action> complete(boolean isSettled) {
         attempt.repointing.observe(round.sample(), true);
@@ -147,6 +154,8 @@ final class Promotion {
         } else if (!replica.isReachable()) {
             return Optional.of(
                     cluster.roles().has(server, Flag.REJOIN) ? "unreachable, and repointed on return" : "unreachable");
+        } else if (cluster.roles().has(server, Flag.NEEDS_PURGED)) {
+            return Optional.of("repointed after applying the transactions that " + master + " has purged");
         } else if (!Replicas.isDownstreamOf(server, master, round.view())) {
             return Optional.of("not repointed");
         } else if (!replica.server().isReplicating()) {

@@ -130,6 +130,7 @@ final class Publication {
                 && state.has(server, Flag.REJOIN)
                 && state.has(server, Flag.START_RECEIVER)
                 && Replicas.contains(round.at(master), replica)
+                && !round.roles().needsPurged(server, master)
                 && (state.has(server, Flag.MEMBER)
                         || SemiSyncSet.isAdmissible(
                                 cluster, state, server, replica, round.now().millis()));

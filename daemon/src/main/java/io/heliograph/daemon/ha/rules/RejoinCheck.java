@@ -65,6 +65,6 @@ public final class RejoinCheck {
     }
 
     private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {
-        return Optional.of(new Blocker(kind, server, server + " " + text, ""));
+        return Optional.of(Blocker.about(kind, server, text));
     }
 }

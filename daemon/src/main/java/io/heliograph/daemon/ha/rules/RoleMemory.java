@@ -70,6 +70,8 @@ public final class RoleMemory {
         private boolean hasEnabledEvents;
     }
 
+    private final PurgedGtids purged = new PurgedGtids();
+
     private Work work = new Work();
 
     /** The master has too few semi-sync replicas, or commits wait while its {@link #position} stands still. */
@@ -83,6 +85,10 @@ public final class RoleMemory {
 
     /** For each stopped receiver, the longest time for which it can have tried to connect. */
     private final Map<HostPort, Duration> triedFor = new HashMap<>();
+
+    public PurgedGtids purged() {
+        return purged;
+    }
 
     // ---- inputs
 

@@ -36,7 +36,7 @@ import java.util.Set;
  * <ol>
  *   <li>{@link #noteProcess} records its new process. If it is still in the semi-sync set, it is now {@link Flag#UNVERIFIED}, which blocks
  *       an automatic failover. If it had left the set while it was down, {@link SemiSyncSet#withMembers} admits it again.
- *   <li>{@link #withRestart} finds that it needs a {@link #reconfiguration}, and sets {@link Flag#START_RECEIVER}.
+ *   <li>{@link #withThreadsToRestart} finds that it needs a {@link #reconfiguration}, and sets {@link Flag#START_RECEIVER}.
  *   <li>{@link #configure} restarts its receiver with ACKs on and, if it has lost them, with short timeouts. If that is interrupted, {@link
  *       #startThreads} starts the receiver. Then the flag is cleared, and a receiver that stops later is the operator's business.
  *   <li>The master commits a marker transaction. When enough members have received it, the replica is verified, and the cluster is
@@ -105,9 +105,10 @@ public final class Roles {
             return List.of(new Action.CommitRoles(next));
         }
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
-        if (!cluster.isChangingMaster()) {
-            actions.addAll(Round.firstOf(semiSync::release, this::maintainMaster));
-        }
+        actions.addAll(
+                cluster.isChangingMaster()
+                        ? readPurgedAhead()
+                        : Round.firstOf(semiSync::releaseCommits, this::maintainMaster));
         if (hasWritableMaster()) {
             replicas().forEach(server -> actions.addAll(maintainReplica(server)));
         }
@@ -144,11 +145,15 @@ public final class Roles {
                         ? next.withRun(master, at(master).server().run())
                         : next);
         for (HostPort server : replicas()) {
-            next = withRejoin(next, server);
+            next = withPurged(withRejoin(next, server), server);
         }
-        next = semiSync.withMembers(next, server -> mayRejoin(server) && !hasDiverged(server));
+        next = semiSync.withMembers(
+                next,
+                server -> mayChange(server)
+                        && !hasDiverged(server)
+                        && (isAttached(server) || mayDiscardRelayLog(server)));
         for (HostPort server : replicas()) {
-            next = withRestart(next, server);
+            next = withThreadsToRestart(next, server);
         }
         return semiSync.withProtection(next);
     }
@@ -191,16 +196,28 @@ public final class Roles {
         if (isWritableElsewhere(server)) {
             return next;
         }
+        if (at(server).source() == null && !next.has(server, Flag.REPLACED) && !next.has(server, Flag.START_APPLIER)) {
+            return next.without(server, Flag.REJOIN); // it was down during a reparent, and the operator has detached it
+        }
         if (hasDiverged(server)) {
             return next.with(server, Flag.ERRANT).without(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER);
         }
         if (!isAttached(server)) {
-            return mayRejoin(server) ? withThreadsToStart(next, server, at(server)) : next;
+            return mayChange(server) ? withThreadsToStart(next, server, at(server)) : next;
         }
         boolean isOver = !next.has(server, Flag.START_RECEIVER)
                 && !next.has(server, Flag.START_APPLIER)
                 && awaitRejoin(server).isEmpty();
         return isOver ? next.without(server, Flag.REJOIN, Flag.REPLACED, Flag.UNFENCED) : next;
+    }
+
+    private RoleState withPurged(RoleState next, HostPort server) {
+        if (!next.has(server, Flag.REJOIN) || isAttached(server)) {
+            return next.without(server, Flag.NEEDS_PURGED);
+        }
+        return memory.purged().of(master, at(master)).isEmpty()
+                ? next
+                : next.set(server, needsPurged(server, master), Flag.NEEDS_PURGED);
     }
 
     /** Records which threads are to run after a server has been repointed: those that the operator has not stopped. */
@@ -218,7 +235,7 @@ public final class Roles {
     }
 
     /** Records the replication threads that a {@link #reconfiguration} is about to restart, and forgets those that run again. */
-    private RoleState withRestart(RoleState next, HostPort server) {
+    private RoleState withThreadsToRestart(RoleState next, HostPort server) {
         ProbeResult replica = at(server);
         if (next.has(server, Flag.REJOIN) && !isAttached(server)) {
             return next;
@@ -283,7 +300,7 @@ public final class Roles {
         boolean mayBlock = status.isSemiSyncMaster()
                 && status.semiSyncTimeoutMillis() > ORDINARY_TIMEOUT_MILLIS
                 && !semiSync.hasEnoughAcks();
-        if (reparent == null || !state.has(master, Flag.ENABLE_EVENTS) || mayBlock || !mayRejoin(master)) {
+        if (reparent == null || !state.has(master, Flag.ENABLE_EVENTS) || mayBlock || !mayChange(master)) {
             return List.of();
         }
         Set<String> disabled = memory.disabledEvents();
@@ -313,7 +330,7 @@ public final class Roles {
         ProbeResult replica = at(server);
         if (isWritableElsewhere(server)) {
             // without a running applier, it is a replaced master, or an operator has promoted it
-            return mayRejoin(server) && !Replicas.isPromoted(replica)
+            return mayChange(server) && !Replicas.isPromoted(replica)
                     ? Round.run(server, new Operation.Fence())
                     : List.of();
         }
@@ -324,16 +341,48 @@ public final class Roles {
             return Round.firstOf(() -> configure(server), () -> startThreads(server), () -> awaitRejoin(server));
         }
         // repointing stops both threads, so the log must already list those to start again
-        return mayRejoin(server) && withThreadsToStart(state, server, replica).equals(state)
-                ? Round.run(
-                        server,
-                        new Operation.Repoint(
-                                master,
-                                replica.errant(),
-                                acks(state, server),
-                                state.has(server, Flag.START_RECEIVER),
-                                state.has(server, Flag.START_APPLIER)))
-                : List.of();
+        boolean areThreadsListed = withThreadsToStart(state, server, replica).equals(state);
+        if (!mayChange(server) || !areThreadsListed || needsPurged(server, master)) {
+            return List.of();
+        }
+        if (!mayDiscardRelayLog(server)) {
+            return memory.purged().isFresh(master, at(master), now.monotonic())
+                    ? List.of()
+                    : List.of(readPurged(master));
+        }
+
+        return Round.run(
+                server,
+                new Operation.Repoint(
+                        master,
+                        replica.errant(),
+                        acks(state, server),
+                        state.has(server, Flag.START_RECEIVER),
+                        state.has(server, Flag.START_APPLIER)));
+    }
+
+    /** Repointing does that, and the relay log may have the only copy of transactions that the master has purged. */
+    private boolean mayDiscardRelayLog(HostPort server) {
+        PurgedGtids purged = memory.purged();
+        return at(server).server().executed().contains(at(master).server().executed())
+                || (purged.isFresh(master, at(master), now.monotonic())
+                        && !needsPurged(server, master)
+                        // if the read has failed, only an empty relay log is certain to be of no use
+                        && (purged.of(master, at(master)).isPresent() || Replicas.isDrained(at(server))));
+    }
+
+    /** For each server that the running reparent may promote, so that repointing need not wait. */
+    private List<Action> readPurgedAhead() {
+        Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+        return view.reachable().stream()
+                .filter(server -> server.equals(reparent.to()) || (reparent.isFailover() && cluster.isDemoting()))
+                .filter(server -> memory.purged().expiresSoon(server, at(server), now.monotonic()))
+                .map(this::readPurged)
+                .toList();
+    }
+
+    private Action readPurged(HostPort server) {
+        return new Action.ReadPurged(server, at(server).server().run());
     }
 
     /** Returns an empty list once an attached server needs no more attention. */
@@ -428,20 +477,28 @@ public final class Roles {
 
     // ---- facts
 
+    /** Whether a replica is known to need transactions that this source has purged. */
+    boolean needsPurged(HostPort replica, HostPort source) {
+        return memory.purged()
+                .of(source, at(source))
+                .filter(at(replica).server()::needsAnyOf)
+                .isPresent();
+    }
+
     /** Whether the leader maintains the settings of this replica now. It does not if the replica has no monitored source. */
     private boolean ownsSettings(HostPort server) {
         return cluster.policy().isAutomatic()
-                && !isOperators(server)
+                && !isLeftToOperator(server)
                 && view.get(at(server).source()).state() != ProbeResult.State.NOT_PROBED;
     }
 
     /** Whether pending work on this server may run now. A reparent that has begun completes, despite a pause or maintenance. */
-    private boolean mayRejoin(HostPort server) {
-        return cluster.isReparenting() || !isOperators(server);
+    private boolean mayChange(HostPort server) {
+        return cluster.isReparenting() || !isLeftToOperator(server);
     }
 
     /** Whether a pause or maintenance leaves this server to the operator. */
-    private boolean isOperators(HostPort server) {
+    private boolean isLeftToOperator(HostPort server) {
         return pausedUntil > now.millis() || cluster.isInMaintenance(server, now.millis());
     }
 

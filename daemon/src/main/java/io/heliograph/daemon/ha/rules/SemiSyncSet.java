@@ -94,6 +94,17 @@ final class SemiSyncSet {
                 next = next.with(server, Flag.MEMBER);
             }
         }
+        return withoutSpentDeclarations(next);
+    }
+
+    /** Once the master no longer counts a server that has left the set, its declaration must not explain another client. */
+    private RoleState withoutSpentDeclarations(RoleState current) {
+        RoleState next = current;
+        if (source.semiSyncClients() == acknowledging().count()) {
+            for (HostPort server : current.all(Flag.DECLARED_STOPPED)) {
+                next = next.set(server, current.has(server, Flag.MEMBER), Flag.DECLARED_STOPPED);
+            }
+        }
         return next;
     }
 
@@ -193,7 +204,7 @@ final class SemiSyncSet {
         } else if (state.protection() == Protection.COMMITTING_ALONE) {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
-        } else if (!policy.isStrict() && mustCommitAlone()) {
+        } else if (!policy.isStrict() && (mustCommitAlone() || isAloneAlready())) {
             return next.with(Protection.COMMITTING_ALONE);
         } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
             return next.with(Protection.RELEASING_COMMITS);
@@ -293,6 +304,7 @@ final class SemiSyncSet {
         ProbeResult replica = view.get(server);
         return state.has(server, Flag.MEMBER)
                 && replica.isReachable()
+                && !state.has(server, Flag.NEEDS_PURGED)
                 && (state.has(server, Flag.START_RECEIVER)
                         || (replica.isConnected() && !replica.server().maySendAcks()));
     }
@@ -301,7 +313,7 @@ final class SemiSyncSet {
      * Ends commits that wait although the replicas have them, without letting any other commit return with one copy. Replicas
      * never acknowledge what they received before their ACKs were enabled.
      */
-    List<Action> release() {
+    List<Action> releaseCommits() {
         ProbeResult current = view.get(master);
         if (state.protection() != Protection.RELEASING_COMMITS || !current.isReachable() || !mayReleaseCommits()) {
             return List.of();
@@ -330,6 +342,15 @@ final class SemiSyncSet {
         boolean lacksAcks =
                 memory.hasLackedAcksFor(ACK_TIMEOUT) && (source.waitingCommits() > 0 || source.lacksSemiSyncClients());
         return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
+    }
+
+    /** Whether semi-sync is off on the master, by the operator's hand or a restart, and too few replicas are there to turn it on. */
+    private boolean isAloneAlready() {
+        return !source.isSemiSyncMaster()
+                && !isEnough(replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER)
+                                && (isAboutToSendAcks(server)
+                                        || (isDirect(server) && view.get(server).isConnected()))));
     }
 
     /** False if the missing ACKs may be a fence: an operator or another tool has made a server writable, or has detached a member. */

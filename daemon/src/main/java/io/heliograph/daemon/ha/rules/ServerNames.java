@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -141,7 +142,7 @@ public final class ServerNames {
                 .filter(each -> last.apply(each).sources().stream()
                         .anyMatch(source -> source.isReceiving() && source.id().equals(id)))
                 .count();
-        return id.contains("-")
+        return Flavor.ofId(id).hasUniqueId()
                 || (!replica.equals(cluster.master().address())
                         && last.apply(server).replicas() >= Math.max(1, replicas));
     }

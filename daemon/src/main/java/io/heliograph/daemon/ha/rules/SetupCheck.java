@@ -6,6 +6,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -27,7 +28,7 @@ public final class SetupCheck {
     private final HostPort master;
     private final ServerStatus source;
     private final List<HostPort> ackReplicas = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
+    private final List<Blocker> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
     /**
@@ -48,15 +49,21 @@ public final class SetupCheck {
                     && status.hasLongNetTimeout()
                     && status.mustDrainForTimeouts()
                     && !isAccepted(cluster, next, server)) {
-                problems.add(server + " needs " + String.join(", ", missingOnReplica(server))
-                        + ", which you must set yourself: it is delayed, and MariaDB would discard its relay log");
+                problems.add(
+                        Blocker.about(
+                                Blocker.Kind.REPLICATION_SETTINGS,
+                                server,
+                                "needs " + String.join(", ", missingOnReplica(server))
+                                        + ", which you must set yourself: it is delayed, and MariaDB would discard its relay log"));
             }
         }
         if (!isAsynchronous()) {
             chooseAckReplicas();
         } else if (source.fencingAcks() > 0) {
-            problems.add(
-                    master + " waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none");
+            problems.add(Blocker.about(
+                    Blocker.Kind.REPLICATION_SETTINGS,
+                    master,
+                    "waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none"));
         }
     }
 
@@ -78,9 +85,11 @@ public final class SetupCheck {
                 .toList();
         boolean isOn = cluster.policy().isLossless();
         if (!isOn && source.semiSyncClients() > sending.size()) {
-            problems.add(
-                    master + " has " + source.semiSyncClients() + " semi-synchronous replicas, but " + sending.size()
-                            + " of them are monitored: an unknown one could have the only copy of a transaction");
+            problems.add(Blocker.about(
+                    Blocker.Kind.REPLICATION_SETTINGS,
+                    master,
+                    "has " + source.semiSyncClients() + " semi-synchronous replicas, but " + sending.size()
+                            + " of them are monitored: an unknown one could have the only copy of a transaction"));
         }
         replicas.stream()
                 .filter(server -> sending.contains(server)
@@ -118,11 +127,13 @@ public final class SetupCheck {
                 .findFirst()
                 .map(server -> "first start or repair " + server)
                 .orElse("to accept data loss with asynchronous replication, add --max-data-loss 5s");
-        problems.add(shortage + " must: after one is promoted, its commits need ACKs from the others; " + advice);
+        problems.add(new Blocker(
+                Blocker.Kind.ASYNCHRONOUS,
+                shortage + " must: after one is promoted, its commits need ACKs from the others; " + advice));
     }
 
-    /** The unmet requirements; one line each. */
-    public List<String> problems() {
+    /** The unmet requirements. */
+    public List<Blocker> problems() {
         return List.copyOf(problems);
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.runtime;
 
 import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -11,11 +12,16 @@ import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ReplicationTest;
+import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
@@ -32,9 +38,32 @@ public final class AdminConnections implements AutoCloseable {
 
     private static final String NO_LOGIN = "this node has no MySQL login; set topology.mysql in its configuration";
 
+    /**
+     * @param problem empty if the login works
+     * @param nanos when it ended
+     */
+    private record LoginTest(Input input, String problem, long nanos) {
+
+        /** A password can expire, and a failure can have a cause that the input does not show. */
+        private static final Duration SUCCESS_TTL = Duration.ofHours(1);
+
+        private static final Duration FAILURE_TTL = Duration.ofMinutes(1);
+
+        record Input(
+                HostPort master, HostPort replica, ReplicationLogin login, SourceTls tls, String accountsVersion) {}
+
+        boolean holdsFor(Input current) {
+            return input.equals(current)
+                    && System.nanoTime() - nanos < (problem.isEmpty() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
+        }
+    }
+
     private final @Nullable DatabaseProbe probe;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Map<String, Map<HostPort, MySqlAdmin>> clusters = new ConcurrentHashMap<>();
+    /** The last one of each cluster. */
+    private final Map<String, LoginTest> loginTests = new ConcurrentHashMap<>();
+
     /** By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on the server. */
     private final Map<String, Map<HostPort, SourceTls>> replicaTls = new ConcurrentHashMap<>();
 
@@ -104,6 +133,50 @@ public final class AdminConnections implements AutoCloseable {
             admin.status();
             return admin.missingPrivileges(false);
         });
+    }
+
+    /** Carries out {@link Call.ReadPurged}, on a connection of its own. */
+    public Outcome<GtidSet> purged(HostPort server) {
+        return withoutLock(server, admin -> () -> {
+            admin.status();
+            return admin.purged();
+        });
+    }
+
+    /**
+     * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's error log, so a
+     * result is reused for an hour, unless the login or the replica's accounts have changed.
+     */
+    public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
+        ReplicationLogin login = replication.apply(alias);
+        if (login == null) {
+            return Outcome.ok("this node has no replication user; set topology.replication in its configuration");
+        }
+        return withoutLock(replica, source -> () -> {
+            SourceTls tls = SourceTls.of(source.status());
+            LoginTest.Input input = new LoginTest.Input(master, replica, login, tls, source.accountsVersion());
+            LoginTest last = loginTests.get(alias);
+            if (last == null || !last.holdsFor(input)) {
+                last = new LoginTest(input, runLoginTest(input), System.nanoTime());
+                loginTests.put(alias, last);
+            }
+            return last.problem();
+        });
+    }
+
+    private String runLoginTest(LoginTest.Input input) throws ServerError, IOException {
+        try (MySqlInspector master = new MySqlInspector(input.master(), Objects.requireNonNull(probe), input::login)) {
+            ServerStatus status = master.status();
+            if (!status.isWritable() || !status.sources().isEmpty()) {
+                throw new IOException(
+                        input.master() + " is no longer the master"); // a second channel would disturb its first
+            }
+            ReplicationTest test = master.testReplicationFrom(input.replica(), input.tls());
+            if (test.result() == ReplicationTest.Result.NO_CONNECTION) {
+                throw new IOException(test.message());
+            }
+            return test.message();
+        }
     }
 
     private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {

@@ -4,7 +4,6 @@ import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -12,10 +11,12 @@ import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.db.client.SetupScript;
 import io.heliograph.daemon.db.client.SetupScript.Account;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Checklist.Check;
 import io.heliograph.daemon.ha.model.Checklist.Need;
@@ -23,7 +24,6 @@ import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.ReplicatedLog;
 import io.netty.util.NetUtil;
@@ -312,7 +312,7 @@ public final class Doctor {
             }
             boolean isInUse = queryMaster(connections, admin -> () -> admin.hasReplicaWithUser(login.user()))
                     .orElse(false);
-            Outcome<String> test = testReplication(connections);
+            Outcome<ReplicationTest> test = testReplication(connections);
             List<Account> accounts = new ArrayList<>();
             clientAddresses(connections).forEach((server, addresses) -> {
                 if (addresses.isEmpty()) {
@@ -325,9 +325,11 @@ public final class Doctor {
                     checkReplicationAccount(connections, server, account, server.equals(master) ? test : null, isInUse);
                 }
             });
-            boolean isDenied = checks.stream()
-                    .anyMatch(check -> check.message().equals(test.value())
-                            && check.message().contains(ServerText.error("1045")));
+            // a denial is listed unless a missing account explains it
+            boolean isDenied = test.result()
+                    .filter(result -> result.result() == ReplicationTest.Result.ACCESS_DENIED
+                            && isListed(master, result.message()))
+                    .isPresent();
             if (isDenied && isInUse) {
                 script(master)
                         .addGap(
@@ -350,11 +352,11 @@ public final class Doctor {
                 PreflightServers connections,
                 HostPort server,
                 Account account,
-                @Nullable Outcome<String> test,
+                @Nullable Outcome<ReplicationTest> test,
                 boolean isInUse) {
             String subject = account.user() + " from " + account.host();
-            String error = test == null ? null : test.value();
-            if ("".equals(error)) {
+            ReplicationTest result = test == null ? null : test.value();
+            if (result != null && result.isOk()) {
                 add(server, Need.SWITCHOVER, State.OK, subject + " can replicate");
                 return;
             }
@@ -365,8 +367,8 @@ public final class Doctor {
                     queryMaster(connections, admin -> () -> admin.hasReplicationAccount(account.user(), names));
             if (!exists.orElse(true)) {
                 add(server, Need.SWITCHOVER, State.MISSING, subject + " has no account that may replicate");
-            } else if (error != null) {
-                add(server, Need.SWITCHOVER, State.MISSING, error);
+            } else if (result != null) {
+                add(server, Need.SWITCHOVER, State.MISSING, result.message());
             } else if (exists.isEmpty()) {
                 add(
                         server,
@@ -422,8 +424,8 @@ public final class Doctor {
             return addresses;
         }
 
-        /** Returns the error with which the master fails to replicate from a replica; empty if it can. */
-        private Outcome<String> testReplication(PreflightServers connections) {
+        /** Tests whether the master could replicate from a replica. */
+        private Outcome<ReplicationTest> testReplication(PreflightServers connections) {
             List<HostPort> usable = connections.statuses().entrySet().stream()
                     .filter(each -> each.getValue().replicationBlockers().isEmpty())
                     .map(Map.Entry::getKey)
@@ -526,8 +528,8 @@ public final class Doctor {
                 return;
             }
             ReparentPlanner.Plan plan = planner.plan(cluster, Request.switchover(null, Set.of(), ""));
-            conclude(Need.SWITCHOVER, plan.problems(), "no blocker; would promote " + plan.candidate());
-            List<String> problems = new ArrayList<>();
+            conclude(Need.SWITCHOVER, plan.blockers(), "no blocker; would promote " + plan.candidate());
+            List<Blocker> problems = new ArrayList<>();
             planner.checkAutoFailover(cluster, connections, problems).forEach((server, variables) -> {
                 // the leader has not been able to set them
                 if (cluster.policy().isAutomatic()) {
@@ -549,25 +551,24 @@ public final class Doctor {
             }
         }
 
-        /** Lists each problem once, under the server that it begins with, and then the verdict. */
-        private void conclude(Need need, List<String> problems, String success) {
-            for (String problem : problems) {
-                HostPort server = servers.stream()
-                        .filter(each -> problem.startsWith(each + " "))
-                        .findFirst()
-                        .orElse(null);
-                String message = server == null ? problem : problem.substring(problem.indexOf(' ') + 1);
+        private boolean isListed(@Nullable HostPort server, String message) {
+            return checks.stream()
+                    .anyMatch(check -> check.state() == State.MISSING
+                            && Objects.equals(check.server(), server)
+                            && check.message().equals(message));
+        }
+
+        /** Lists each problem once, under its server, and then the verdict. */
+        private void conclude(Need need, List<Blocker> problems, String success) {
+            for (Blocker problem : problems) {
                 // the logins have lines of their own
-                boolean isListed = problem.startsWith(MissingPrivileges.PREFIX)
-                        || checks.stream()
-                                .anyMatch(check -> check.state() == State.MISSING
-                                        && (check.message().equals(problem)
-                                                || (check.message().equals(message)
-                                                        && Objects.equals(check.server(), server))));
-                if (!isListed) {
-                    add(server, need, State.MISSING, message);
+                if (problem.kind() != Blocker.Kind.MISSING_PRIVILEGES
+                        && !isListed(problem.server(), problem.text())
+                        && !isListed(problem.server(), problem.textWithoutSubject())) {
+                    add(problem.server(), need, State.MISSING, problem.textWithoutSubject());
                 }
             }
+
             if (problems.isEmpty()) {
                 add(null, need, State.OK, success);
             } else if (checks.stream().noneMatch(check -> check.server() == null && check.need() == need)) {

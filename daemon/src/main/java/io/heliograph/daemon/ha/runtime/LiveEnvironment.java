@@ -219,6 +219,11 @@ final class LiveEnvironment implements AutoCloseable {
                     () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
         } else if (call instanceof Call.ReadMissingPrivileges read) {
             onServer(id, read.server(), () -> admins.missingPrivileges(read.server()));
+        } else if (call instanceof Call.ReadPurged read) {
+            onServer(id, read.server(), () -> admins.purged(read.server()));
+        } else if (call instanceof Call.TestReplicationLogin test) {
+            onServer(
+                    id, test.replica(), () -> admins.testReplicationLogin(test.alias(), test.master(), test.replica()));
         } else {
             HostPort server = ((Call.ReadDisabledEvents) call).server();
             onServer(id, server, () -> admins.disabledEvents(server));

@@ -11,6 +11,7 @@ import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -230,7 +231,9 @@ public final class ReparentPlanner {
         }
         RegisteredCluster planned = planned(cluster, next);
         try (PreflightServers servers = connect(planned)) {
-            SetupCheck setup = checkFailover(cluster, planned, next, isForced, servers, problems);
+            List<Blocker> blockers = new ArrayList<>();
+            SetupCheck setup = checkFailover(cluster, planned, next, isForced, servers, blockers);
+            blockers.forEach(blocker -> problems.add(blocker.text()));
             return setup == null || !problems.isEmpty() ? unmet : setUp(cluster, planned, next, setup, writes);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
@@ -244,13 +247,13 @@ public final class ReparentPlanner {
      * @return the dynamic variables that it would set, by server
      */
     Map<HostPort, String> checkAutoFailover(
-            RegisteredCluster cluster, PreflightServers servers, List<String> problems) {
+            RegisteredCluster cluster, PreflightServers servers, List<Blocker> problems) {
         ClusterSettings settings = cluster.settings().orElseThrow();
         try {
             SetupCheck setup = checkFailover(cluster, planned(cluster, settings), settings, false, servers, problems);
             return setup == null ? Map.of() : setup.missingSettings();
         } catch (ServerError | IOException e) {
-            problems.add("a query failed during the checks: " + e.getMessage());
+            problems.add(new Blocker(Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage()));
             return Map.of();
         }
     }
@@ -267,7 +270,7 @@ public final class ReparentPlanner {
             ClusterSettings next,
             boolean isForced,
             PreflightServers servers,
-            List<String> problems)
+            List<Blocker> problems)
             throws ServerError, IOException {
         Map<HostPort, ServerStatus> statuses = servers.statuses();
         HostPort master = cluster.master().address();
@@ -286,11 +289,14 @@ public final class ReparentPlanner {
                 continue;
             }
             if (status == null) {
-                problems.add("the probe of " + address + " failed: "
-                        + servers.outcome(address).message());
+                problems.add(new Blocker(
+                        Kind.PROBE_FAILED,
+                        "the probe of " + address + " failed: "
+                                + servers.outcome(address).message()));
                 continue;
             }
-            Consumer<String> report = reason -> problems.add(address + " " + reason);
+            Consumer<String> report =
+                    reason -> problems.add(Blocker.about(Candidates.kindOfSettings(status), address, reason));
             Candidate candidate = candidates.get(address).orElse(null);
             if (candidate == null || noPromote.contains(address)) {
                 status.replicationBlockers().forEach(report);
@@ -298,35 +304,41 @@ public final class ReparentPlanner {
                     status.promotionBlockers().forEach(report);
                 }
             } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
-                problems.add(candidate.message() + (candidate.isIgnorable() ? FORCE : ""));
+                problems.add(Blocker.about(
+                        candidate.blockers().get(0).kind(),
+                        address,
+                        candidate.blocker() + (candidate.isIgnorable() ? FORCE : "")));
             }
             if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
-                problems.add(address + " lacks the plugins for semi-synchronous replication");
+                problems.add(Blocker.about(
+                        Kind.MISSING_PLUGIN, address, "lacks the plugins for semi-synchronous replication"));
             }
             MissingPrivileges missing = servers.get(address).missingPrivileges(false);
             if (!missing.isEmpty()) {
-                problems.add(missing.message(address));
+                problems.add(new Blocker(Kind.MISSING_PRIVILEGES, address, missing.message(address), ""));
             }
         }
         if (isAsync
                 && accepted.isEmpty()
                 && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
-            problems.add("no replica can be promoted");
+            problems.add(new Blocker(Kind.NO_CANDIDATE, "no replica can be promoted"));
         }
         if (!view.isReachable(master)) {
             return null;
         }
         // read_only does not stop the no-op transaction of the tests, which would become errant
         if (cluster.isDemoting() || !servers.get(master).last().isWritable()) {
-            problems.add(cluster.isDemoting() ? "a switchover or failover is running" : master + " is read-only");
+            problems.add(
+                    cluster.isDemoting()
+                            ? new Blocker(Kind.WAITING, "a switchover or failover is running")
+                            : Blocker.about(Kind.MASTER_READ_ONLY, master, "is read-only"));
             return null;
         }
         SetupCheck setup = new SetupCheck(cluster, next, view);
         problems.addAll(setup.problems());
         for (HostPort candidate : problems.isEmpty() ? candidates.eligible() : List.<HostPort>of()) {
             if (!accepted.contains(candidate)) {
-                testReplication(servers, master, candidate, false)
-                        .ifPresent(blocker -> problems.add(blocker.message()));
+                testReplication(servers, master, candidate, false).ifPresent(problems::add);
             }
         }
         return setup;
@@ -418,16 +430,19 @@ public final class ReparentPlanner {
         String filter = servers.get(from).binlogFilter();
         if (!filter.isEmpty()) {
             return Optional.of(new Blocker(
-                    Kind.BINLOG_FILTER, from + " filters its binary log (binlog_do_db, binlog_ignore_db): " + filter));
+                    Kind.BINLOG_FILTER,
+                    from,
+                    from + " filters its binary log (binlog_do_db, binlog_ignore_db): " + filter,
+                    ""));
         }
         String events = servers.get(to).eventBlocker(servers.get(from));
         if (!events.isEmpty()) {
-            return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, events));
+            return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, to, events, ""));
         }
-        String problem = servers.get(from)
+        ReplicationTest test = servers.get(from)
                 .testReplicationFrom(to, SourceTls.of(servers.get(to).last()));
-        if (!problem.isEmpty()) {
-            return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, problem));
+        if (!test.isOk()) {
+            return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, from, test.message(), ""));
         }
         if (!mayWrite) {
             return Optional.empty();
@@ -474,7 +489,7 @@ public final class ReparentPlanner {
                     ? MissingPrivileges.NONE
                     : servers.get(server).missingPrivileges(request.isFailover());
             if (!missing.isEmpty()) {
-                preflight.block(Kind.MISSING_PRIVILEGES, missing.message(server));
+                preflight.block(Kind.MISSING_PRIVILEGES, server, missing.message(server));
             }
         }
         if (!request.isForced() && replication.apply(cluster.alias()) == null) {
@@ -492,6 +507,9 @@ public final class ReparentPlanner {
         }
         if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
             topology.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
+        }
+        if (!request.isFailover() && to != null && preflight.blockers().isEmpty()) {
+            preflight.checkPurged(servers.get(to).purged());
         }
         List<Blocker> blockers = preflight.blockers();
         if (!request.isFailover() && blockers.isEmpty() && to != null) {

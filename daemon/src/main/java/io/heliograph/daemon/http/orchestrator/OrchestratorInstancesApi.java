@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates;
@@ -220,15 +220,13 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
         Stream<RegisteredCluster> clusters =
                 hint.isEmpty() ? node.state().clusters().monitored().stream() : clusterOf(hint).stream();
         return OrchestratorResponses.ok(
-                "Analysis",
-                Json.list(clusters.flatMap(cluster -> topology
-                        .status(cluster.alias())
-                        .filter(status -> ANALYSES.containsKey(status.condition()))
-                        .map(status -> analysis(cluster, status))
-                        .stream())));
+                "Analysis", Json.list(clusters.flatMap(cluster -> topology.status(cluster.alias()).stream()
+                        .flatMap(status -> status.conditions().stream())
+                        .filter(condition -> ANALYSES.containsKey(condition.kind()))
+                        .map(condition -> analysis(cluster, condition)))));
     }
 
-    private static ObjectNode analysis(RegisteredCluster cluster, ClusterStatus status) {
+    private static ObjectNode analysis(RegisteredCluster cluster, ActiveCondition condition) {
         HostPort master = cluster.master().address();
         ObjectNode entry = Json.object();
         entry.set("AnalyzedInstanceKey", key(master));
@@ -237,8 +235,8 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
                 .put("ClusterAlias", cluster.alias())
                 .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic());
         entry.put("IsMaster", true)
-                .put("Analysis", ANALYSES.get(status.condition()))
-                .put("Description", status.message())
+                .put("Analysis", ANALYSES.get(condition.kind()))
+                .put("Description", condition.message())
                 .put(
                         "CountReplicas",
                         cluster.monitoring()

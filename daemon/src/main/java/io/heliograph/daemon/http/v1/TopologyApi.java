@@ -124,7 +124,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
                                 .join()
                         : node.log().status().hasQuorum()
                                 ? ProblemKind.NOT_PUBLISHED.response(topology.status(alias)
-                                        .map(ClusterStatus::message)
+                                        .map(ClusterStatus::verdict)
                                         .orElse("the cluster is no longer monitored"))
                                 : notAvailable());
     }

@@ -393,7 +393,7 @@ paths:
                 candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
-                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, older-version] } }
+                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, purged-transactions, older-version] } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:
@@ -1223,7 +1223,7 @@ components:
           enum: [unmonitored, unsupported-database, missing-login, switchover-running, no-candidate, invalid-candidate, possible-data-loss,
             master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
-            suspected-errant-transactions, event-scheduler-off, replication-test-failed, probe-failed, identity-changed,
+            suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, unprotected, hook-veto, asynchronous,
             split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }

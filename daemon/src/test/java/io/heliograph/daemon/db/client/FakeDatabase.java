@@ -349,6 +349,15 @@ public final class FakeDatabase implements AutoCloseable {
         if (query.startsWith("show master status") || query.startsWith("show binary log status")) {
             return List.of(Map.of("Binlog_Do_DB", variables.getOrDefault("binlog_do_db", "")));
         }
+        if (query.equals("select @@global.gtid_purged as purged")) {
+            return List.of(Map.of("purged", ""));
+        }
+        if (query.equals("show binary logs")) {
+            return List.of(Map.of("Log_name", "binlog.000001"));
+        }
+        if (query.startsWith("show binlog events")) {
+            return List.of(Map.of("Event_type", "Gtid", "Info", "BEGIN GTID 0-1-1"));
+        }
         if (query.contains("user = 'event_scheduler'")) {
             return events.containsValue("ENABLED") ? List.of(Map.of("id", "5")) : List.of();
         }

@@ -27,6 +27,7 @@ final class Faults {
         BLOCK_APPLIER(3, true),
         BREAK_APPLIER(2, true),
         STOP_REPLICATION(2, true),
+        PURGE_BINARY_LOGS(3, false),
         SLOW_RECEIVER(5, true),
         LONG_STATEMENT(2, false),
         UNRELIABLE_STATEMENTS(6, false),
@@ -162,6 +163,7 @@ final class Faults {
             case BLOCK_APPLIER -> toggle(server::setApplierBlocked);
             case BREAK_APPLIER -> now(() -> server.setApplierBroken(true), () -> repairApplier(server));
             case STOP_REPLICATION -> stopReplication(server);
+            case PURGE_BINARY_LOGS -> once(() -> purge(server));
             case SLOW_RECEIVER -> now(
                     () -> server.setReceiveLag(any(List.of(200L, 1_000L, 8_000L))), () -> server.setReceiveLag(0));
             case LONG_STATEMENT -> toggle(server::setLongStatement);
@@ -237,6 +239,13 @@ final class Faults {
     private void writeErrant(SimServer server) {
         if (server.source() != null && server != sim.master() && !sim.cluster().isReparenting()) {
             server.writeAsAdmin(transaction -> {});
+        }
+    }
+
+    /** The operator leaves the binary logs of a source alone, because its replicas may need them. */
+    private void purge(SimServer server) {
+        if (server.isRunning() && sim.servers.all().stream().noneMatch(each -> each.source() == server)) {
+            server.purgeBinaryLogs();
         }
     }
 

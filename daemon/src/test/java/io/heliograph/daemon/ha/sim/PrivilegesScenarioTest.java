@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Privileges that the admin user loses after automatic failover was turned on. */
+/** Privileges and passwords that stop working after automatic failover was turned on. */
 class PrivilegesScenarioTest extends Scenario {
 
     private static final long CHECK_MILLIS = 70_000;
@@ -70,6 +71,22 @@ class PrivilegesScenarioTest extends Scenario {
         assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
         db1.kill();
         expectFailover();
+    }
+
+    @Test
+    void when_the_replication_password_no_longer_works_then_every_node_forecasts_a_master_without_replicas() {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(false));
+
+        sim.expect("every node shows it", 35_000, () -> sim.nodes.stream()
+                .allMatch(node -> Objects.requireNonNull(node.status()).has(Condition.FAILOVER_UNAVAILABLE)));
+
+        assertThat(ready().warnings())
+                .anyMatch(warning -> warning.contains("Access denied"))
+                .anyMatch(warning -> warning.contains("would commit alone"));
+        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(true));
+        sim.expect(
+                "all is well", RECHECK_MILLIS, () -> sim.status().conditions().isEmpty());
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -178,7 +179,151 @@ class RolesScenarioTest extends Scenario {
         assertThat(sim.safety.lostWrites()).isZero();
     }
 
+    // ---- purged binary logs
+
+    /** Ends with transactions in the relay log of the last server that db2 has purged. */
+    private void purgeAheadOfLast(Setup setup) {
+        start(setup);
+        sim.operator.prefer(db2);
+        last.stopApplier();
+        sim.run(3_000);
+        db2.purgeBinaryLogs();
+    }
+
+    private void expectRepointingAfterItsApplierHasStarted() {
+        sim.expect("the condition", 10_000, () -> sim.status().has(Condition.PURGED_TRANSACTIONS));
+        sim.log.elect(sim.nodes.get(1));
+        sim.expectAlways("the relay log is kept", 30_000, () -> last.source() == db1 && last.hasRelayLog());
+        last.startApplier();
+        sim.expect("it replicates from db2", 10_000, () -> last.replicatesFrom(db2));
+        sim.expect("the condition has ended", 3_000, () -> !sim.status().has(Condition.PURGED_TRANSACTIONS));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void
+            when_the_candidate_has_purged_what_a_replica_needs_then_a_switchover_says_so_and_leaves_it_below_the_old_master(
+                    String version) {
+        purgeAheadOfLast(Setup.semiSync(version, 3));
+        assertThat(sim.operator.run("heliograph switchover orders")).isFalse();
+        assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.PURGED_TRANSACTIONS);
+
+        heliograph("switchover orders --ignore purged-transactions");
+
+        expectMaster(db2);
+        expectCompletion();
+        assertThat(steps(Step.Type.COMPLETED)).endsWith("has purged: db3:3306");
+        expectRepointingAfterItsApplierHasStarted();
+    }
+
+    @Test
+    void
+            when_a_failover_promotes_a_server_that_has_purged_what_a_delayed_replica_needs_then_that_keeps_its_relay_log() {
+        Setup setup = Setup.semiSync(MARIADB, 4).delayed(4);
+        start(setup);
+        sim.operator.prefer(db2);
+        last.setDelay(40_000);
+        db2.purgeBinaryLogs();
+        sim.run(2_000);
+
+        db1.kill();
+
+        expectMaster(db2);
+        sim.expectAlways("the relay log is kept", 20_000, () -> last.source() == db1 && last.hasRelayLog());
+        assertThat(sim.status().has(Condition.PURGED_TRANSACTIONS)).isTrue();
+        sim.expect("it replicates from db2", 30_000, () -> last.replicatesFrom(db2));
+    }
+
+    @Test
+    void when_the_old_master_returns_after_the_binary_logs_have_expired_then_the_status_asks_for_a_rebuild() {
+        failOver(Setup.semiSync(MYSQL, 3));
+        sim.run(15_000);
+        db2.purgeBinaryLogs();
+
+        db1.restart(true);
+
+        sim.expect("the condition", 5_000, () -> sim.status().has(Condition.PURGED_TRANSACTIONS));
+        assertThat(has(db1, Flag.MEMBER)).isFalse();
+        db1.rebuildFrom(db2);
+        expectProtectionBy(db1);
+    }
+
     // ---- what is the operator's
+
+    @Test
+    void when_a_detached_replica_is_down_during_a_failover_then_it_is_not_attached_on_its_return() {
+        start(Setup.semiSync(MYSQL, 4));
+        sim.operator.prefer(db2);
+        last.changeSource(null);
+        last.kill();
+        sim.run(5_000);
+        db1.kill();
+        expectMaster(db2);
+        expectCompletion();
+
+        last.restart(true);
+
+        sim.expectAlways("db4 has no source", 15_000, () -> last.source() == null);
+        heliograph("rejoin orders db4:3306");
+        expectProtectionBy(last);
+    }
+
+    @Test
+    void when_a_master_that_was_replaced_by_hand_has_errant_transactions_then_the_next_failover_needs_no_force() {
+        start(Setup.asynchronous(MARIADB, 3).manual());
+        db1.write();
+        db1.kill();
+        sim.operator.promoteByHand(db2, true);
+        heliograph("publish orders db2:3306");
+        db1.restart(true);
+        sim.run(5_000);
+        db2.kill();
+        sim.run(2_000);
+
+        heliograph("failover orders");
+
+        expectMaster(last);
+    }
+
+    @Test
+    void when_the_operator_turns_semi_sync_off_and_no_replica_is_left_then_the_status_is_critical() {
+        start(Setup.semiSync(MYSQL, 3));
+        db2.kill();
+        last.kill();
+
+        assertThat(sim.operator.run("mysql -h db1 -P 3306 -e 'set global rpl_semi_sync_source_enabled = 0'"))
+                .isTrue();
+
+        sim.expect("the condition", 5_000, () -> sim.status().has(Condition.COMMITTING_ALONE));
+    }
+
+    @Test
+    void when_a_replica_that_was_declared_stopped_sends_acks_again_then_the_cluster_is_not_protected() {
+        start(Setup.semiSync(MYSQL, 3));
+        last.configureSemiSync(SimServers.DAY_MILLIS, true);
+        sim.network.cut(
+                List.of(Network.host(last)),
+                sim.nodes.stream().map(Network::host).toList());
+        heliograph("acknowledge orders --stopped db3:3306");
+        sim.expect("db3 has left the set", 8_000, () -> !has(last, Flag.MEMBER));
+        sim.run(3_000);
+
+        last.restart(true);
+
+        sim.expect("it is not protected", 8_000, () -> !sim.cluster().roles().isProtected());
+    }
+
+    @Test
+    void when_a_group_is_restored_then_a_pending_rejoin_waits_until_the_operator_resumes() {
+        failOver(Setup.semiSync(MYSQL, 3));
+        sim.operator.restore(sim.log.backup());
+        db1.rebuildFrom(db2);
+
+        sim.expectAlways("db1 has no source", 10_000, () -> db1.source() == null);
+
+        heliograph("resume");
+        expectProtectionBy(db1);
+    }
 
     @ParameterizedTest
     @ValueSource(strings = {"nothing", "pause", "maintenance"})

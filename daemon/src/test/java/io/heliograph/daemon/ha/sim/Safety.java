@@ -59,6 +59,7 @@ final class Safety {
 
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
+    private static final long PURGE_NOTICE_MILLIS = 11_000;
     private static final long SELF_FENCE_MILLIS = 13_000;
 
     /**
@@ -170,6 +171,15 @@ final class Safety {
         sim.check(
                 !startsReceiver || known.isDemoting() || !stoppedByOperator.containsKey(sim.servers.get(server)),
                 change + ", whose replication the operator has stopped");
+        if (operation instanceof Operation.Repoint repoint) {
+            SimServer replica = sim.servers.get(server);
+            SimServer source = sim.servers.get(repoint.source());
+            sim.check(
+                    !replica.hasRelayLog()
+                            || !replica.needsPurgedOf(source)
+                            || sim.now() - source.purgedAt() < PURGE_NOTICE_MILLIS,
+                    change + ", whose relay log has transactions that the source has purged");
+        }
         boolean isPaused = node.state().pausedUntil(known) > node.wallMillis();
         boolean isInMaintenance = known.isInMaintenance(server, node.wallMillis());
         if (known.isChangingMaster() || operation instanceof Operation.Fence || !(isPaused || isInMaintenance)) {

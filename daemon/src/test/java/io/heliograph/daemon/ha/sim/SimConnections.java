@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -137,6 +138,30 @@ final class SimConnections {
                 server,
                 QUERY_TIMEOUT_MILLIS,
                 () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.missingPrivileges()),
+                done);
+    }
+
+    /** On MariaDB, this waits behind the second of two commits that have no ACK. */
+    void readPurged(SimServer server, Consumer<Outcome<GtidSet>> done) {
+        if (server.isMariaDb() && (server.waitingCommits() > 1 || server.isDiskFull())) {
+            process.after(
+                    QUERY_TIMEOUT_MILLIS, () -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
+        } else {
+            query(
+                    server,
+                    QUERY_TIMEOUT_MILLIS,
+                    () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.purged()),
+                    done);
+        }
+    }
+
+    void testReplicationLogin(SimServer replica, Consumer<Outcome<String>> done) {
+        query(
+                replica,
+                QUERY_TIMEOUT_MILLIS,
+                () -> replica.isOutOfConnections()
+                        ? tooManyConnections()
+                        : Outcome.ok(replica.acceptsReplicationLogin() ? "" : "Access denied (error 1045)"),
                 done);
     }
 

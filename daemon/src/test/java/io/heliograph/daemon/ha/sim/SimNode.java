@@ -347,6 +347,10 @@ final class SimNode {
                 connections.readDisabledEvents(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadMissingPrivileges read) {
                 connections.readMissingPrivileges(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.ReadPurged read) {
+                connections.readPurged(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.TestReplicationLogin test) {
+                connections.testReplicationLogin(sim.servers.get(test.replica()), done::accept);
             } else if (call instanceof Call.Barrier) {
                 barrier(done);
             } else if (call instanceof Call.Commit commit) {

@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.rules.RejoinCheck;
 import io.heliograph.daemon.ha.rules.Replicas;
@@ -22,16 +23,17 @@ import io.heliograph.daemon.ha.rules.SetupCheck;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -121,9 +123,7 @@ final class SimOperator {
     private boolean enableAutomaticFailover() {
         ClusterSettings next = sim.cluster().settings().orElseThrow().withPolicy(automatic());
         SetupCheck check = new SetupCheck(sim.cluster(), next, read());
-        refusal = check.problems().stream()
-                .map(problem -> new Blocker(Blocker.Kind.REPLICATION_SETTINGS, problem))
-                .toList();
+        refusal = check.problems();
         return refusal.isEmpty() && configure(each -> next.withPolicy(check.policy()));
     }
 
@@ -253,11 +253,20 @@ final class SimOperator {
                 words.get(1).equals("failover")
                         ? Request.failover(candidate, words.contains("--force"), "")
                         : Request.switchover(
-                                candidate, words.contains("hook-veto") ? Set.of(Blocker.Kind.HOOK_VETO) : Set.of(), ""),
+                                candidate,
+                                Arrays.stream(Blocker.Kind.values())
+                                        .filter(kind -> words.contains(kind.text()))
+                                        .collect(Collectors.toSet()),
+                                ""),
                 probeAll(),
                 statuses -> node.ask(new Query.Names(cluster, statuses)),
                 node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),
                 wallMillis());
+        if (words.get(1).equals("switchover") && preflight.blockers().isEmpty()) {
+            preflight.checkPurged(sim.servers
+                    .get(Objects.requireNonNull(preflight.candidate()))
+                    .purged());
+        }
         refusal = preflight.blockers();
         if (!refusal.isEmpty()) {
             sim.trace("refused: " + refusal.stream().map(Blocker::text).toList());
@@ -352,10 +361,16 @@ final class SimOperator {
                 || (mustTidy && !sim.cluster().policy().isLossless());
     }
 
+    private boolean isShownToNeedPurged(SimServer server) {
+        return sim.status().conditions().stream()
+                .anyMatch(each -> each.kind() == Condition.PURGED_TRANSACTIONS
+                        && server.address().equals(each.server()));
+    }
+
     private boolean repair(SimServer server, SimServer master) {
         boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
-        if (server.hasMoreThan(master)) {
+        if (server.hasMoreThan(master) || isShownToNeedPurged(server)) {
             sim.trace("the operator rebuilds " + server);
             sim.safety.onRebuild(server);
             server.rebuildFrom(master);

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
  * {@link SimExecution} composes Heliograph's operations from them.
  *
- * <p>Not modelled: SQL text, denied statements, purged binary logs, replication filters, several MariaDB domains, and partial transactions.
+ * <p>Not modelled: SQL text, denied statements, replication filters, several MariaDB domains, and partial transactions.
  */
 public final class SimServer {
 
@@ -94,6 +95,9 @@ public final class SimServer {
     private final BitSet data = new BitSet();
     private final long[] logged = new long[SimServers.MAX_SERVERS];
     private final long[] committed = new long[SimServers.MAX_SERVERS];
+    private final long[] purged = new long[SimServers.MAX_SERVERS];
+    private long purgedAt;
+    private boolean acceptsReplicationLogin = true;
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_SERVERS];
     private final Map<String, EventState> events = new TreeMap<>();
@@ -370,6 +374,14 @@ public final class SimServer {
             failToConnect("Too many connections");
             return;
         }
+        if (!from.acceptsReplicationLogin) {
+            failToConnect("Access denied (error 1045)");
+            return;
+        }
+        if (!from.canSendAfter(this, retrieved)) {
+            failReceiver("Got fatal error 1236 from master: the transactions are purged");
+            return;
+        }
         sourceId = from.id();
         Transaction last = lastReceived;
         if (isMariaDb && last != null && from.logged[last.origin()] < last.number()) {
@@ -384,6 +396,48 @@ public final class SimServer {
         sourceRun = from.run;
         sourcePosition = 0;
         acknowledgedPosition = 0;
+    }
+
+    /** Whether its binary log goes back to the end of a replica's binary log, extended by these transactions. */
+    private boolean canSendAfter(SimServer replica, long[] received) {
+        long[] has = new long[purged.length];
+        Arrays.setAll(has, origin -> Math.max(replica.logged[origin], received[origin]));
+        return isMariaDb
+                ? Arrays.stream(has).max().orElseThrow()
+                        >= Arrays.stream(purged).max().orElseThrow()
+                : IntStream.range(0, has.length).allMatch(origin -> has[origin] >= purged[origin]);
+    }
+
+    /** Whether it could not replicate from this source without its relay log. */
+    boolean needsPurgedOf(SimServer from) {
+        return !from.canSendAfter(this, logged);
+    }
+
+    boolean hasRelayLog() {
+        return !relayLog.isEmpty();
+    }
+
+    /** {@code flush binary logs}, and {@code purge binary logs} up to the new one. */
+    void purgeBinaryLogs() {
+        System.arraycopy(logged, 0, purged, 0, logged.length);
+        purgedAt = servers.now();
+    }
+
+    GtidSet purged() {
+        return gtids(purged);
+    }
+
+    long purgedAt() {
+        return purgedAt;
+    }
+
+    /** False once the operator has changed the replication password here, and nowhere else. Open connections stay. */
+    void setAcceptsReplicationLogin(boolean accepts) {
+        acceptsReplicationLogin = accepts;
+    }
+
+    boolean acceptsReplicationLogin() {
+        return acceptsReplicationLogin;
     }
 
     private void readBinlog(SimServer from) {
@@ -505,6 +559,7 @@ public final class SimServer {
         data.clear();
         Arrays.fill(logged, 0);
         other.binlog.forEach(this::log);
+        purgeBinaryLogs();
         System.arraycopy(logged, 0, committed, 0, logged.length);
         lastApplied = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
         source = null;

@@ -272,6 +272,32 @@ class ArchitectureTest {
     }
 
     @Test
+    void when_a_rule_explains_its_decision_then_only_the_explain_package_has_the_sentence() throws IOException {
+        Pattern twoWords = Pattern.compile("^[^\"*/]*(\"[^\"]*\"[^\"]*)*\"[^\"]*[a-z] [a-z][^\"]*\"");
+        try (Stream<Path> files = Files.list(
+                Path.of("src", "main", "java").resolve(HA.replace('.', '/')).resolve("rules"))) {
+            for (Path file : files.toList()) {
+                assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(twoWords.asPredicate());
+            }
+        }
+    }
+
+    /** Decisions travel as types. A message may be empty, or equal to the last one, but nothing depends on what it says. */
+    @Test
+    void when_the_controller_decides_then_it_searches_no_text() {
+        GivenClassesConjunction deciding = in(HA + ".model", HA + ".explain", HA + ".rules", HA + ".control")
+                .and()
+                .haveNameNotMatching(".*\\.control\\.Context"); // looks for this project in a stack trace
+        hold(deciding.should()
+                .callMethodWhere(target(owner(equivalentTo(String.class)))
+                        .and(target(nameMatching(
+                                "contains|startsWith|endsWith|matches|indexOf|lastIndexOf|regionMatches|split")))));
+        hold(deciding.should()
+                .callMethodWhere(
+                        target(owner(equivalentTo(Pattern.class))).and(target(nameMatching("compile|matches")))));
+    }
+
+    @Test
     void when_masters_are_published_then_without_the_controller() {
         hold(in(
                         ROOT + "kv..",

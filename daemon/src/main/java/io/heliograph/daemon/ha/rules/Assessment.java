@@ -7,6 +7,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -63,7 +64,8 @@ public record Assessment(
                     .filter(server -> missingOn(server).preventsStoppingReplication()
                             && master().equals(at(server).source())
                             && Replicas.isReceiverStarted(at(server)))
-                    .forEach(server -> blockers.add(privilegeBlocker(server, "a receiver cannot be stopped: ")));
+                    .forEach(
+                            server -> blockers.add(privilegeBlocker(server, ReadinessText.RECEIVER_CANNOT_BE_STOPPED)));
         }
         (isAsynchronous() ? confirmAsynchronous().or(this::confirmSelfFencing) : confirmSemiSync())
                 .ifPresent(blockers::add);
@@ -74,7 +76,7 @@ public record Assessment(
                     .forEach(server -> blockers.add(new Blocker(
                             Blocker.Kind.WRITES_BLOCKED,
                             server,
-                            stoppingBlocksWrites(server) + "; keep it running until another one does",
+                            ReadinessText.keepRunning(stoppingBlocksWrites(server)),
                             "")));
             return new Readiness.Blocked(blockers);
         }
@@ -113,7 +115,7 @@ public record Assessment(
     private List<Blocker> restrictions() {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.isDemoting()) {
-            blockers.add(new Blocker(Blocker.Kind.WAITING, "a switchover or failover is running"));
+            blockers.add(new Blocker(Blocker.Kind.WAITING, ReadinessText.REPARENT_RUNNING));
         }
         if (hasLostSemiSync && cluster.roles().isProtected()) {
             blockers.add(unprotected(cluster, isMasterAlive()));
@@ -135,7 +137,7 @@ public record Assessment(
                 : Optional.of(new Blocker(
                         Blocker.Kind.PAUSED,
                         null,
-                        "automatic failover is paused " + Blocker.until(pausedUntil),
+                        ReadinessText.paused(Blocker.until(pausedUntil)),
                         isOwn ? Commands.resume(cluster.alias()) : Commands.RESUME_ALL));
     }
 
@@ -158,14 +160,14 @@ public record Assessment(
             blockers.add(new Blocker(
                     Blocker.Kind.MAINTENANCE,
                     master,
-                    "the master, " + master + ", is in maintenance " + Blocker.until(restrictions.pausedUntil(master)),
+                    ReadinessText.masterInMaintenance(master, Blocker.until(restrictions.pausedUntil(master))),
                     Commands.endMaintenance(master)));
         }
         if (restrictions.cooldownUntil() > millis) {
             blockers.add(new Blocker(
                     Blocker.Kind.COOLDOWN,
                     null,
-                    "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil()),
+                    ReadinessText.cooldown(Blocker.until(restrictions.cooldownUntil())),
                     Commands.endCooldown(cluster.alias())));
         }
         return blockers;
@@ -177,9 +179,8 @@ public record Assessment(
                 Blocker.Kind.UNPROTECTED,
                 master,
                 cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
-                        ? master + " commits without semi-sync ACKs, and has the only copy of its newest writes"
-                        : "the semi-sync replicas are not known to have every write that " + master
-                                + " has acknowledged",
+                        ? ReadinessText.committingAlone(master)
+                        : ReadinessText.unprotected(master),
                 isMasterAlive ? "" : Commands.forceFailover(cluster.alias(), null));
     }
 
@@ -194,12 +195,12 @@ public record Assessment(
                     HostPort server = each.server();
                     Blocker.Kind kind = each.blockers().get(0).kind();
                     if (kind == Blocker.Kind.MISSING_PRIVILEGES) {
-                        return privilegeBlocker(server, "no replica can be promoted: ");
+                        return privilegeBlocker(server, ReadinessText.NO_CANDIDATE_PREFIX);
                     } else if (kind == Blocker.Kind.OTHER_DATA_CENTRE) {
                         return new Blocker(
                                 Blocker.Kind.OTHER_DATA_CENTRE,
                                 server,
-                                "no replica can be promoted: " + each.message(),
+                                ReadinessText.noCandidate(each.message()),
                                 Commands.configure(cluster.alias(), "--no-same-dc-only"));
                     }
                     String command =
@@ -208,7 +209,7 @@ public record Assessment(
                                     : isMasterAlive() || !candidates.canBeForced(server)
                                             ? ""
                                             : Commands.forceFailover(cluster.alias(), server);
-                    return new Blocker(kind, server, "no replica can be promoted: " + each.message(), command);
+                    return new Blocker(kind, server, ReadinessText.noCandidate(each.message()), command);
                 })
                 .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
                 .toList();
@@ -257,20 +258,17 @@ public record Assessment(
         DataLoss loss = loss();
         ServerStatus status = at(best).server();
         String cause = loss.positions().isEmpty()
-                ? "no node has probed the master since it started, so that the data loss is unknown"
-                : best
-                        + (loss.transactions(status).isEmpty()
-                                ? " may lack "
-                                : " lacks at least " + loss.transactions(status).sizeText() + ", ")
-                        + loss.millis(status)
-                                .map(time -> "up to the last " + DataLoss.seconds(time))
-                                .orElse("more than the last minute")
-                        + " of writes";
+                ? ReadinessText.LOSS_UNKNOWN
+                : ReadinessText.lacksWrites(
+                        best,
+                        loss.transactions(status),
+                        loss.millis(status).map(DataLoss::seconds).orElse(null));
+
         return new Blocker(
                 Blocker.Kind.POSSIBLE_DATA_LOSS,
                 best,
-                cause + "; the maximum data loss is "
-                        + DataLoss.seconds(cluster.policy().maxDataLossMillis()),
+                ReadinessText.exceedsMaxDataLoss(
+                        cause, DataLoss.seconds(cluster.policy().maxDataLossMillis())),
                 isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), best));
     }
 
@@ -298,9 +296,8 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.ASYNCHRONOUS,
                     master(),
-                    "commits on " + master()
-                            + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set",
-                    Commands.configure(cluster.alias(), "--max-data-loss 5s")));
+                    ReadinessText.asynchronous(master()),
+                    Commands.configure(cluster.alias(), ReadinessText.MAX_DATA_LOSS_OPTION)));
         }
         List<Blocker> doubts = replicas.stream()
                 .flatMap(server -> doubtAboutAcks(server, isAutomatic).stream())
@@ -326,18 +323,12 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     server,
-                    "the semi-sync replica " + server
-                            + " is unreachable, and could hold the only copy of an acknowledged write"
-                            + (needsDeclaration ? ", unless you are sure that it is stopped" : ""),
+                    ReadinessText.semiSyncReplicaUnreachable(server, needsDeclaration),
                     needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {
             return Optional.of(new Blocker(
-                    Blocker.Kind.RESTARTED,
-                    server,
-                    "the semi-sync replica " + server
-                            + " has not been seen to catch up since it started, and may have lost acknowledged writes",
-                    command));
+                    Blocker.Kind.RESTARTED, server, ReadinessText.semiSyncReplicaUnverified(server), command));
         }
         return stillConnected(server);
     }
@@ -358,11 +349,7 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     vanished.get(0),
-                    vanished.get(0)
-                            + (isMasterAlive()
-                                    ? " has only just become unreachable"
-                                    : " became unreachable together with the master")
-                            + ", so that a failure cannot be told from a network partition",
+                    ReadinessText.possiblePartition(vanished.get(0), isMasterAlive()),
                     isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), null)));
         }
         return counted.stream()
@@ -393,9 +380,7 @@ public record Assessment(
                 : Optional.of(new Blocker(
                         Blocker.Kind.UNFENCED,
                         master(),
-                        master()
-                                + " may still accept writes: the node that was cut off with it does not self-fence, because of a pause,"
-                                + " maintenance, or replicas that were down. Fence " + master() + " first",
+                        ReadinessText.unfenced(master()),
                         Commands.forceFailover(cluster.alias(), null)));
     }
 
@@ -417,11 +402,8 @@ public record Assessment(
         return !isMasterAlive()
                         && at(server).isConnected()
                         && master().equals(at(server).source())
-                ? Optional.of(new Blocker(
-                        Blocker.Kind.MASTER_REACHABLE,
-                        server,
-                        server + " is still connected to the master, which may be alive",
-                        ""))
+                ? Optional.of(
+                        new Blocker(Blocker.Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))
                 : Optional.empty();
     }
 
@@ -433,8 +415,7 @@ public record Assessment(
         if (!observations.replicationLoginProblem().isEmpty()) {
             handicaps.add(new Blocker(
                     Blocker.Kind.REPLICATION_TEST_FAILED,
-                    "the replication login does not work: " + observations.replicationLoginProblem()
-                            + "; correct topology.replication, or the account"));
+                    ReadinessText.replicationLoginFails(observations.replicationLoginProblem())));
         }
         Stream.concat(Stream.of(master()), replicas())
                 .filter(server -> !missingOn(server).isEmpty())
@@ -459,8 +440,7 @@ public record Assessment(
                         ? (!canBeFenced() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
         if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
-            warnings.add("if the master's whole data centre, "
-                    + placement.dataCentres().get(master()) + ", fails, there is no automatic failover");
+            warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
         }
         if (isAsynchronous()) {
             warnings.addAll(fencingWarnings());
@@ -468,15 +448,13 @@ public record Assessment(
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
             if (at(server).isReachable()
                     && (!candidates.canBeForced(server) || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
-                warnings.add(
-                        server
-                                + " sends ACKs, but cannot pass transactions on: the failover is blocked if only it has the last one");
+                warnings.add(ReadinessText.acksWithoutPassingOn(server));
             }
             if (cluster.isInMaintenance(server, millis)) {
                 warnings.add(
                         isIndispensable(server)
                                 ? stoppingBlocksWrites(server)
-                                : server + " is still a semi-sync replica: do not stop it until this warning has gone");
+                                : ReadinessText.stillSemiSyncReplica(server));
             }
         }
         return warnings;
@@ -491,7 +469,7 @@ public record Assessment(
                 .toList();
         if (isAsynchronous()) {
             return remaining.isEmpty()
-                    ? Optional.of("after the failover, " + candidate + " would have no replica")
+                    ? Optional.of(ReadinessText.noReplicaAfterFailover(candidate))
                     : Optional.empty();
         }
         long acks = remaining.stream()
@@ -502,30 +480,20 @@ public record Assessment(
         if (acks >= Math.max(1, cluster.semiSync().requiredAcks())) {
             return Optional.empty();
         }
-        return Optional.of("after the failover, too few replicas would send ACKs to " + candidate + ": "
-                + (cluster.policy().isStrict()
-                        ? "writes would block"
-                        : "it would commit alone, without automatic failover,")
-                + " until another one is back");
+        return Optional.of(ReadinessText.tooFewAcksAfterFailover(
+                candidate, cluster.policy().isStrict()));
     }
 
     private List<String> fencingWarnings() {
         List<String> warnings = new ArrayList<>();
         String dataCentre = Isolation.dataCentreOfMaster(cluster);
         if (!hasHook && !hasLocalNode()) {
-            warnings.add(
-                    dataCentre == null
-                            ? "nothing is known to fence an isolated master, whose writes would be lost: declare the data centre of "
-                                    + master() + ", in which a node must run, or set hooks.pre-failover"
-                            : "nothing can fence an isolated master, whose writes would be lost: no node with a login and node.data-centre "
-                                    + dataCentre + " responds, and hooks.pre-failover is not set");
+            warnings.add(dataCentre == null ? ReadinessText.noKnownFence(master()) : ReadinessText.noFence(dataCentre));
         }
         // the replicas can lack the master's last sample
         long needed = SelfFence.TIMEOUT.toMillis() + 2 * probeIntervalMillis;
         if (cluster.policy().maxDataLossMillis() < needed) {
-            warnings.add(
-                    "if the master fails together with a node, the failover can be blocked: self-fencing needs a maximum data loss of "
-                            + DataLoss.seconds(needed));
+            warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(needed)));
         }
         return warnings;
     }
@@ -540,11 +508,8 @@ public record Assessment(
     }
 
     private String stoppingBlocksWrites(HostPort server) {
-        return "stopping " + server + " will block writes"
-                + (cluster.policy().isStrict()
-                        ? ""
-                        : " for " + SemiSyncSet.ACK_TIMEOUT.toSeconds() + " s, and end the protection")
-                + ": too few other replicas send semi-sync ACKs";
+        return ReadinessText.stoppingBlocksWrites(
+                server, cluster.policy().isStrict(), SemiSyncSet.ACK_TIMEOUT.toSeconds());
     }
 
     private HostPort master() {

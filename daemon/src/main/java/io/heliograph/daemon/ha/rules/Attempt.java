@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -68,7 +69,7 @@ public final class Attempt {
     /** For each server, the first sample with its current GTID set. */
     private final Map<HostPort, Sample<GtidSet>> applied = new HashMap<>();
 
-    private String lastWait = "timed out";
+    private String lastWait = TimelineText.TIMED_OUT;
 
     /** Moves forward by each wait for a hook. */
     private Moment started;
@@ -117,7 +118,7 @@ public final class Attempt {
             errors.put(run.server(), outcome.message());
             if (operation instanceof Operation.Demote && outcome.state() == Outcome.State.ERROR) {
                 // applications have already waited for a second
-                rollbackCause = run.server() + " does not become read-only, because " + outcome.message();
+                rollbackCause = TimelineText.demotionFailed(run.server(), outcome.message());
             }
             return;
         }
@@ -134,8 +135,7 @@ public final class Attempt {
     }
 
     static String privilegedWriter(String client, HostPort server) {
-        return client + " writes to " + server
-                + " although it is read-only; revoke READ_ONLY ADMIN and SUPER from this user";
+        return TimelineText.privilegedWriter(client, server);
     }
 
     /** Records a server's GTID set, and returns for how long it has not changed. */

@@ -6,6 +6,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -332,12 +333,13 @@ public final class Candidates {
     private List<Blocker> restrictionsOfServer(HostPort server) {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.policy().noPromote().contains(server)) {
-            blockers.add(new Blocker(Kind.NO_PROMOTE, "is excluded from promotion (--no-promote)"));
+            blockers.add(new Blocker(Kind.NO_PROMOTE, ServerClauses.NO_PROMOTE));
         }
         if (cluster.isInMaintenance(server, millis)) {
             blockers.add(new Blocker(
                     Kind.MAINTENANCE,
-                    "is in maintenance " + Blocker.until(cluster.restrictions().pausedUntil(server))));
+                    ServerClauses.inMaintenance(
+                            Blocker.until(cluster.restrictions().pausedUntil(server)))));
         }
         return blockers;
     }
@@ -346,14 +348,13 @@ public final class Candidates {
     private List<Blocker> restrictionsOfRequest(HostPort server) {
         List<Blocker> blockers = new ArrayList<>();
         if (request.candidate() != null && !server.equals(request.candidate())) {
-            blockers.add(new Blocker(Kind.INVALID_CANDIDATE, "is not the candidate that the operator has named"));
+            blockers.add(new Blocker(Kind.INVALID_CANDIDATE, ServerClauses.NOT_THE_NAMED_CANDIDATE));
         }
         if (request.isAutomatic() && observations.missingOn(server).preventsPromotion()) {
-            blockers.add(
-                    new Blocker(Kind.MISSING_PRIVILEGES, "denies Heliograph's user the privileges for a promotion"));
+            blockers.add(new Blocker(Kind.MISSING_PRIVILEGES, ServerClauses.LACKS_PRIVILEGES));
         }
         if (request.isAutomatic() && isInOtherDataCentre(cluster, server)) {
-            blockers.add(new Blocker(Kind.OTHER_DATA_CENTRE, "is not in the data centre of the master"));
+            blockers.add(new Blocker(Kind.OTHER_DATA_CENTRE, ServerClauses.IN_OTHER_DATA_CENTRE));
         }
         return blockers;
     }
@@ -368,12 +369,9 @@ public final class Candidates {
         List<Fault> faults = new ArrayList<>();
         twinOf(server)
                 .ifPresent(twin -> faults.add(new Fault(
-                        Kind.DUPLICATE_SERVER_ID,
-                        "has the same server_id or server_uuid as " + twin + ", which makes replication skip writes",
-                        Condition.REPLICA_PROBE_FAILED)));
+                        Kind.DUPLICATE_SERVER_ID, ServerClauses.duplicateId(twin), Condition.REPLICA_PROBE_FAILED)));
         if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
-            faults.add(
-                    new Fault(Kind.UNRELATED_DATA, "has the data of another cluster", Condition.ERRANT_TRANSACTIONS));
+            faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
@@ -394,17 +392,17 @@ public final class Candidates {
     private static Optional<Fault> settingsFault(Kind kind, List<String> reasons) {
         return reasons.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new Fault(kind, String.join("; it ", reasons), Condition.NONE));
+                : Optional.of(new Fault(kind, ServerClauses.all(reasons), Condition.NONE));
     }
 
     private static Fault unusable(ProbeResult probe) {
         return switch (probe.state()) {
             case UNREACHABLE, REFUSING -> new Fault(
-                    Kind.PROBE_FAILED, "does not respond: " + probe.note(), Condition.DEAD_REPLICA);
+                    Kind.PROBE_FAILED, ServerClauses.unresponsive(probe.note()), Condition.DEAD_REPLICA);
             case FAILED -> new Fault(
-                    Kind.PROBE_FAILED, "responds with an error: " + probe.note(), Condition.REPLICA_PROBE_FAILED);
-            case OTHER_IDENTITY -> new Fault(Kind.IDENTITY_CHANGED, "has other data than before", Condition.NONE);
-            case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, "has not been probed yet", Condition.NONE);
+                    Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.REPLICA_PROBE_FAILED);
+            case OTHER_IDENTITY -> new Fault(Kind.IDENTITY_CHANGED, ServerClauses.IDENTITY_CHANGED, Condition.NONE);
+            case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, ServerClauses.NOT_PROBED_YET, Condition.NONE);
         };
     }
 
@@ -432,8 +430,7 @@ public final class Candidates {
                     : probe.receiving() && view.servers().containsKey(probe.source());
             return Optional.of(new Fault(
                     Kind.WRONG_SOURCE,
-                    "does not replicate from " + master
-                            + (probe.source() == null || isSourceUnknown ? "" : ", but from " + probe.source()),
+                    ServerClauses.wrongSource(master, probe.source() == null || isSourceUnknown, probe.source()),
                     isIntentional ? Condition.NONE : Condition.REPLICATION_STOPPED));
         }
         // with a dead master, a stopped replica can still apply its relay log
@@ -442,7 +439,7 @@ public final class Candidates {
         if ((masterProbe.isReachable() && hasStopped) || (masterProbe.writable() && !probe.receiving())) {
             return Optional.of(new Fault(
                     Kind.REPLICATION_STOPPED,
-                    "does not replicate" + (probe.note().isEmpty() ? ": replication has stopped" : ": " + probe.note()),
+                    ServerClauses.replicationStopped(probe.note().isEmpty(), probe.note()),
                     Condition.REPLICATION_STOPPED));
         }
         return Optional.empty();
@@ -477,8 +474,7 @@ public final class Candidates {
         if (!probe.errant().isEmpty()) {
             return Optional.of(new Fault(
                     Kind.ERRANT_TRANSACTIONS,
-                    "has errant transactions: " + probe.errant()
-                            + "; if they do not matter, commit empty transactions with these GTIDs on the master",
+                    ServerClauses.errantWithRemedy(probe.errant()),
                     Condition.ERRANT_TRANSACTIONS));
         }
         GtidSet skipped = ErrantTransactions.skipped(probe, view);
@@ -486,8 +482,7 @@ public final class Candidates {
                 ? Optional.empty()
                 : Optional.of(new Fault(
                         Kind.ERRANT_TRANSACTIONS,
-                        "has skipped " + skipped.size() + " of its own transactions, which a crash had removed: "
-                                + skipped,
+                        ServerClauses.skippedOwnTransactions(skipped.size(), skipped),
                         Condition.ERRANT_TRANSACTIONS));
     }
 
@@ -497,12 +492,11 @@ public final class Candidates {
         }
         // an old master that was reattached by hand
         String cause = status.fencingAcks() > 0
-                ? "; as a semi-sync master, its applier waits for ACKs (on that server, run set global "
-                        + status.semiSyncVariable(true, "enabled") + " = 0)"
+                ? ServerClauses.applierWaitsForAcks(status.semiSyncVariable(true, "enabled"))
                 : "";
         return Optional.of(new Fault(
                 Kind.REPLICA_LAGGING,
-                "is " + status.lagSeconds() + " s behind" + cause,
+                ServerClauses.lagging(status.lagSeconds(), cause),
                 status.lagSeconds() > LAG_WARNING_SECONDS ? Condition.REPLICA_LAGGING : Condition.NONE));
     }
 
@@ -512,10 +506,7 @@ public final class Candidates {
         return suspected.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Fault(
-                        Kind.SUSPECTED_ERRANT_TRANSACTIONS,
-                        "may have errant transactions, which no other server has: " + suspected
-                                + " (or it was the master before the others were rebuilt)",
-                        Condition.NONE));
+                        Kind.SUSPECTED_ERRANT_TRANSACTIONS, ServerClauses.suspectedErrant(suspected), Condition.NONE));
     }
 
     /** Whether {@code --same-dc-only} keeps an automatic failover from promoting this server. */

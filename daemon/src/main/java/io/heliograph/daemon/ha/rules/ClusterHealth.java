@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -58,20 +59,18 @@ final class ClusterHealth {
     private Verdict conditionWithWritableMaster(Set<HostPort> writable, List<HostPort> rivals) {
         ServerStatus status = master.server();
         if (status.blockedWrites() != null) {
-            return about(Condition.WRITES_BLOCKED, published, "responds, but " + status.blockedWrites());
+            return about(Condition.WRITES_BLOCKED, published, ServerClauses.writesBlocked(status.blockedWrites()));
         }
         for (HostPort rival : rivals) {
             if (view.get(rival).server().executed().isUnrelatedTo(status.executed())) {
-                return about(
-                        Condition.ERRANT_TRANSACTIONS, rival, "accepts writes, and has the data of another cluster");
+                return about(Condition.ERRANT_TRANSACTIONS, rival, ServerClauses.WRITABLE_WITH_UNRELATED_DATA);
             }
         }
         if (!rivals.isEmpty()) {
-            return about(
-                    Condition.SPLIT_BRAIN, rivals.get(0), "is writable too, and does not replicate from " + published);
+            return about(Condition.SPLIT_BRAIN, rivals.get(0), ServerClauses.splitBrain(published));
         }
         if (!writable.isEmpty()) {
-            return about(Condition.WRITABLE_REPLICA, writable.iterator().next(), "is a replica, and accepts writes");
+            return about(Condition.WRITABLE_REPLICA, writable.iterator().next(), ServerClauses.WRITABLE_REPLICA);
         }
         if (!view.hasRunningReplica(published)) {
             return Verdict.keep(Condition.NO_REPLICA);
@@ -82,7 +81,7 @@ final class ClusterHealth {
 
     private Verdict conditionWithoutWritableMaster(List<HostPort> rivals) {
         if (!view.servers().containsKey(published) && !view.aliases().containsKey(published)) {
-            return about(Condition.MASTER_UNMONITORED, published, "is published, but not monitored");
+            return about(Condition.MASTER_UNMONITORED, published, ServerClauses.PUBLISHED_BUT_UNMONITORED);
         }
         if (!members.isDead && !master.isReachable()) {
             return new Verdict(
@@ -94,14 +93,8 @@ final class ClusterHealth {
             HostPort rival = rivals.get(0);
             Verdict rejected = rejection.apply(rival);
             return rejected == null
-                    ? about(
-                            Condition.UNCONFIRMED_PROMOTION,
-                            rival,
-                            "is writable, but nothing confirms that it is the new master")
-                    : about(
-                            Condition.STALE_WRITABLE_SERVER,
-                            rival,
-                            "accepts writes, but cannot be the new master: it " + rejected.detail());
+                    ? about(Condition.UNCONFIRMED_PROMOTION, rival, ServerClauses.UNCONFIRMED_PROMOTION)
+                    : about(Condition.STALE_WRITABLE_SERVER, rival, ServerClauses.staleWritable(rejected.detail()));
         }
         HostPort source = master.receiving() ? master.source() : null;
         boolean isStandby = source != null && !view.servers().containsKey(source);
@@ -109,10 +102,7 @@ final class ClusterHealth {
                 && isStandby
                 && members.anyOther(server -> view.get(server).receiving()
                         && source.equals(view.get(server).source()))) {
-            return about(
-                    Condition.MASTER_READ_ONLY,
-                    source,
-                    "seems to be the new master: all servers replicate from it. It is not monitored");
+            return about(Condition.MASTER_READ_ONLY, source, ServerClauses.UNMONITORED_NEW_MASTER);
         }
         return Verdict.keep(
                 members.isDead

@@ -5,6 +5,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -118,18 +119,14 @@ public record Conditions(
             Condition seen = diagnosis.verdict().condition();
             return Optional.of(
                     reparent.isFailover()
-                            ? blocked(Condition.DEAD_MASTER, "the failover is blocked", Blocker.of(wait))
+                            ? blocked(Condition.DEAD_MASTER, ConditionText.FAILOVER_BLOCKED, Blocker.of(wait))
                             : blocked(
                                     seen.severity() == Severity.CRITICAL ? seen : Condition.SWITCHOVER_RUNNING,
-                                    "the switchover is blocked",
+                                    ConditionText.SWITCHOVER_BLOCKED,
                                     Blocker.of(wait)));
         }
         return reparent.isFailover() && cluster.isDemoting() && revisionAge.compareTo(MAX_FAILOVER) > 0
-                ? Optional.of(new ActiveCondition(
-                        Condition.DEAD_MASTER,
-                        null,
-                        "the master is unreachable, and its failover is slow: check its timeline, and that the group has a leader",
-                        ""))
+                ? Optional.of(new ActiveCondition(Condition.DEAD_MASTER, null, ConditionText.FAILOVER_SLOW, ""))
                 : Optional.empty();
     }
 
@@ -140,8 +137,8 @@ public record Conditions(
                 .map(blocker -> blocked(
                         seen,
                         seen == Condition.DEAD_MASTER
-                                ? "the master is unreachable, and automatic failover is blocked"
-                                : "the master is read-only, and stays so",
+                                ? ConditionText.DEAD_MASTER_BLOCKED
+                                : ConditionText.STAYS_READ_ONLY,
                         blocker));
         if (held.isPresent()
                 || seen != Condition.DEAD_MASTER
@@ -150,11 +147,11 @@ public record Conditions(
         }
         long delay = cluster.policy().timing().delayMillis();
         String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
-                ? " starts when the master has been dead for " + DataLoss.seconds(delay)
-                : " is starting";
+                ? ConditionText.startsAfter(DataLoss.seconds(delay))
+                : ConditionText.IS_STARTING;
         String reaction = isCurrent() && readiness instanceof Readiness.Ready ready
-                ? "an automatic failover to " + ready.candidate() + start
-                : "automatic failover is on";
+                ? ConditionText.automaticFailoverTo(ready.candidate(), start)
+                : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
     }
 
@@ -182,10 +179,8 @@ public record Conditions(
         return new ActiveCondition(
                 Condition.COMMITTING_ALONE,
                 null,
-                master()
-                        + " commits without semi-sync ACKs, and has the only copy of its newest writes (MariaDB with init_rpl_role"
-                        + " can truncate them after a crash): "
-                        + Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master()),
+                ConditionText.committingAlone(
+                        master(), Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master())),
                 "");
     }
 
@@ -193,10 +188,8 @@ public record Conditions(
         if (readiness instanceof Readiness.Ready && cluster.policy().isAutomatic()) {
             return handicaps.stream()
                     .findFirst()
-                    .map(handicap -> blocked(
-                            Condition.FAILOVER_UNAVAILABLE,
-                            "an automatic failover could not fence or repoint every server",
-                            handicap));
+                    .map(handicap ->
+                            blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_HANDICAPPED, handicap));
         }
         List<Blocker> faults = blockers().stream()
                 .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
@@ -207,15 +200,15 @@ public record Conditions(
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED)
                 .findFirst()
                 .or(() -> faults.stream().findFirst())
-                .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, "automatic failover is unavailable", blocker));
+                .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_UNAVAILABLE, blocker));
     }
 
     private ActiveCondition needsPurged(HostPort server) {
         return new ActiveCondition(
                 Condition.PURGED_TRANSACTIONS,
                 server,
-                server + " needs transactions that " + master() + " has purged from its binary log: "
-                        + Advice.text(Condition.PURGED_TRANSACTIONS, cluster.alias(), server),
+                ConditionText.needsPurged(
+                        server, master(), Advice.text(Condition.PURGED_TRANSACTIONS, cluster.alias(), server)),
                 "");
     }
 
@@ -223,8 +216,7 @@ public record Conditions(
         return new ActiveCondition(
                 Condition.ACKS_AT_STARTUP,
                 server,
-                server + " has started with semi-sync ACKs on: "
-                        + Advice.text(Condition.ACKS_AT_STARTUP, cluster.alias(), server),
+                ConditionText.acksAtStartup(server, Advice.text(Condition.ACKS_AT_STARTUP, cluster.alias(), server)),
                 "");
     }
 

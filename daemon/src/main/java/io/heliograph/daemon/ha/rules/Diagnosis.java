@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -78,9 +79,8 @@ public record Diagnosis(
                 new Verdict(
                         null,
                         Condition.MASTER_READ_ONLY,
-                        master + " was demoted, because " + selfFencingCause(unconfirmed)),
-                "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
-                        + " node has promoted a replica, run " + Commands.makeWritable(master),
+                        ConditionText.selfFenced(master, selfFencingCause(unconfirmed))),
+                ConditionText.selfFencedAdvice(Commands.makeWritable(master)),
                 "");
     }
 
@@ -89,16 +89,13 @@ public record Diagnosis(
         HostPort master = cluster.master().address();
         return alone(
                 cluster,
-                new Verdict(
-                        null,
-                        Condition.STALE_WRITABLE_SERVER,
-                        master + " may have been replaced, and this node, which has no quorum, cannot demote it"),
+                new Verdict(null, Condition.STALE_WRITABLE_SERVER, ConditionText.selfFencingFailed(master)),
                 error,
                 Commands.makeReadOnly(master));
     }
 
     public static String selfFencingCause(HostPort unconfirmed) {
-        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
+        return ConditionText.selfFencingCause(unconfirmed);
     }
 
     private static Diagnosis alone(RegisteredCluster cluster, Verdict verdict, String advice, String command) {
@@ -126,8 +123,8 @@ public record Diagnosis(
                 ? new Verdict(
                         seen.masterOrNull(),
                         Condition.MASTER_IN_MAINTENANCE,
-                        "the master is unreachable, and is in maintenance "
-                                + Blocker.until(cluster.restrictions().pausedUntil(master)))
+                        ConditionText.masterInMaintenance(
+                                Blocker.until(cluster.restrictions().pausedUntil(master))))
                 : seen;
         // a fault is relative to the master, which must be one of the servers, and stay
         boolean isComparable = verdict.masterOrNull() == null && verdict.condition() != Condition.MASTER_UNMONITORED;
@@ -163,7 +160,7 @@ public record Diagnosis(
                         .map(fault -> new Verdict(
                                 null,
                                 fault.condition(),
-                                server + (isFormerMaster ? ", the former master, " : " ") + fault.blocker(),
+                                ConditionText.faultOf(server, isFormerMaster, fault.blocker()),
                                 server)))
                 .map(verdict -> explain(cluster, verdict, view, millis));
     }
@@ -188,8 +185,8 @@ public record Diagnosis(
             return Optional.empty();
         }
         String detail = isKnown
-                ? server + " has " + errant.sizeText() + " that " + master + " lacks: " + errant
-                : server + " had errant transactions, and has not rejoined";
+                ? ConditionText.diverged(server, errant.sizeText(), master, errant)
+                : ConditionText.notRejoined(server);
         return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
     }
 
@@ -210,7 +207,7 @@ public record Diagnosis(
         String advice = Advice.text(condition, alias, server);
         if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
                 && servers.size() <= 2) {
-            advice += " --server REPLACEMENT, because a monitored cluster needs two servers";
+            advice += ConditionText.NEEDS_REPLACEMENT;
         }
         return shown(verdict, advice, command(cluster, condition, server, view, millis));
     }

@@ -6,6 +6,8 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -122,10 +124,7 @@ final class Failover {
                 .orElse(
                         round.isMasterDead() || round.isReachable(master)
                                 ? List.of()
-                                : Round.await(
-                                        master,
-                                        "no longer counts as dead, but the leader cannot query it",
-                                        Commands.abort(cluster.alias())));
+                                : Round.await(master, ServerClauses.NO_LONGER_DEAD, Commands.abort(cluster.alias())));
     }
 
     /** For a master that the operator replaces although it responds, for example because its commits hang. */
@@ -137,7 +136,7 @@ final class Failover {
         if (!round.isReachable(master)) {
             return hasTimedOut || !reparent.baseline().witnesses().contains(master)
                     ? List.of()
-                    : await(master, "is unreachable, and may still be writable");
+                    : await(master, ServerClauses.MAY_STILL_BE_WRITABLE);
         }
         if (round.at(master).writable()) {
             return Round.run(master, new Operation.Fence());
@@ -149,7 +148,7 @@ final class Failover {
                         && Replicas.isReceiverStarted(round.at(server))
                         && !Replicas.contains(round.at(server), round.at(master)))
                 .findFirst()
-                .map(server -> await(server, "is receiving the last transactions"))
+                .map(server -> await(server, ServerClauses.RECEIVING_LAST_TRANSACTIONS))
                 .orElse(List.of());
     }
 
@@ -180,7 +179,7 @@ final class Failover {
                 && donors.contains(source)
                 && round.isReachable(source)
                 && !Replicas.contains(replica, round.at(source))) {
-            return await(server, "is receiving the last transactions from " + source);
+            return await(server, ServerClauses.receivingFrom(source));
         }
         boolean isRelayLogExpendable = !replicas.canBeForced(server)
                 && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
@@ -203,16 +202,12 @@ final class Failover {
         GtidSet lost = cluster.roles().isProtected()
                 ? GtidSet.NONE
                 : round.loss().transactions(round.at(master).server());
-        String loss =
-                lost.isEmpty() ? "" : master + " has lost at least " + lost.sizeText() + " in its restart: " + lost;
+        String loss = lost.isEmpty() ? "" : TimelineText.lostInRestart(master, lost.sizeText(), lost);
         if (!isAutomatic()) {
-            return round.rollBack(master + " has returned with all transactions of the replicas, and stays the master"
-                    + (loss.isEmpty() ? "" : "; " + loss));
+            return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss));
         }
         List<Step> steps = new ArrayList<>();
-        steps.add(round.step(
-                Step.Type.CANDIDATE_CHOSEN,
-                master + " is back with all transactions of the replicas, and stays the master"));
+        steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.backAndStays(master)));
         if (!loss.isEmpty()) {
             steps.add(round.step(Step.Type.DATA_LOSS, loss));
         }
@@ -248,14 +243,11 @@ final class Failover {
                 continue;
             }
             if (!round.isReachable(server)) {
-                doubts.addAll(await(server, "is unreachable, and may have transactions that the others lack"));
+                doubts.addAll(await(server, ServerClauses.MAY_HAVE_MORE));
             } else if (isAutomatic() && Replicas.isReceiverStarted(round.at(server))) {
-                doubts.addAll(
-                        await(
-                                server,
-                                "can still acknowledge commits: its applier is stopped, and stopping its receiver would discard its relay log"));
+                doubts.addAll(await(server, ServerClauses.CAN_STILL_ACKNOWLEDGE));
             } else if (isAutomatic() && !Replicas.isVerified(cluster, server, round.at(server))) {
-                doubts.addAll(await(server, "was restarted, and may have lost transactions that no other replica has"));
+                doubts.addAll(await(server, ServerClauses.RESTARTED_UNVERIFIED));
             }
         }
         return doubts.size() >= (isAutomatic() ? Math.max(1, reparent.semiSync().requiredAcks()) : 1)
@@ -278,8 +270,8 @@ final class Failover {
                     Blocker.Kind.NO_CANDIDATE,
                     null,
                     isNamed
-                            ? reparent.to() + " is unreachable, or cannot be promoted"
-                            : "no reachable replica can be promoted",
+                            ? TimelineText.namedCandidateUnavailable(reparent.to())
+                            : TimelineText.NO_REACHABLE_CANDIDATE,
                     forceAnyReplica())));
         }
         HostPort donor = donor().orElse(null);
@@ -287,8 +279,8 @@ final class Failover {
             String cause = members.stream()
                     .filter(server -> !Replicas.contains(round.at(receiver), round.at(server)))
                     .findFirst()
-                    .map(server -> server + " has transactions that " + receiver + " lacks, and cannot pass them on")
-                    .orElse("promoting " + receiver + " would exceed the maximum data loss");
+                    .map(server -> TimelineText.cannotPassOn(server, receiver))
+                    .orElse(TimelineText.exceedsMaxDataLoss(receiver));
             return List.of(
                     new Action.Wait(new Blocker(Blocker.Kind.POSSIBLE_DATA_LOSS, receiver, cause, force(receiver))));
         }
@@ -300,7 +292,7 @@ final class Failover {
                         ? List.of(new Action.Wait(new Blocker(
                                 Blocker.Kind.POSSIBLE_DATA_LOSS,
                                 receiver,
-                                receiver + " needs transactions that " + donor + " has purged from its binary log",
+                                TimelineText.donorHasPurged(receiver, donor),
                                 force(receiver))))
                         : List.of(),
                 () -> Round.run(
@@ -344,7 +336,7 @@ final class Failover {
                         || round.isReachable(master)
                         || attempt.hooks().hasPreFailoverSucceeded(reparent)
                 ? List.of()
-                : Round.await(master, "may be isolated; waiting for self-fencing", "");
+                : Round.await(master, ServerClauses.AWAITING_SELF_FENCE, "");
     }
 
     /** Without the hook, a master that has returned writable, but lacks transactions, is fenced only after the publication. */
@@ -353,7 +345,7 @@ final class Failover {
         if (attempt.hooks().isConfigured(Hook.PRE_PROMOTE)
                 && attempt.errorOf(master).isEmpty()) {
             if (master.equals(attempt.beingFenced) && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
-                return await(master, "is being fenced");
+                return await(master, ServerClauses.BEING_FENCED);
             } else if (round.isReachable(master) && round.at(master).writable()) {
                 return Round.run(master, new Operation.Fence());
             }
@@ -468,19 +460,19 @@ final class Failover {
                 .toList();
         return Round.await(
                 server,
-                "is applying its relay log",
+                ServerClauses.APPLYING_RELAY_LOG,
                 ranking.best(idle).map(this::force).orElse(abortIfMasterIsBack()));
     }
 
     private String whyChosen(HostPort candidate) {
         if (candidate.equals(reparent.to())) {
-            return "named by the operator";
+            return TimelineText.NAMED_BY_OPERATOR;
         }
         List<HostPort> equals = candidates.stream()
                 .filter(other -> Replicas.contains(round.at(other), round.at(candidate)))
                 .toList();
         return equals.size() == 1 && candidates.size() > 1
-                ? "it has received the most transactions"
+                ? TimelineText.RECEIVED_MOST
                 : ranking.reason(candidate, equals);
     }
 
@@ -502,22 +494,15 @@ final class Failover {
                 && cluster.roles().isProtected()
                 && (isAutomatic() || areSemiSyncReplicasVerified());
         if (!lost.isEmpty()) {
-            parts.add(candidate + " lacks at least " + lost.sizeText() + " of " + master + ": " + lost
-                    + (isProven
-                            ? ". No application was told that they had committed"
-                            : ". Save them before a server that has them is rebuilt"));
+            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, isProven));
         }
         if (!isProven && !round.isReachable(master)) {
             long unfenced = round.loss().unfencedMillis();
             parts.add(round.loss()
                     .millis(promoted)
-                    .map(millis -> "writes of the last " + DataLoss.seconds(millis - unfenced)
-                            + " before the failure may be lost"
-                            + (unfenced == 0
-                                    ? ""
-                                    : ", and of " + DataLoss.seconds(unfenced)
-                                            + " after it if the master was only cut off"))
-                    .orElse("an unknown period of writes before the failure may be lost"));
+                    .map(millis -> TimelineText.lostPeriod(
+                            DataLoss.seconds(millis - unfenced), unfenced == 0, DataLoss.seconds(unfenced)))
+                    .orElse(TimelineText.LOST_UNKNOWN_PERIOD));
         }
         return String.join("; ", parts);
     }

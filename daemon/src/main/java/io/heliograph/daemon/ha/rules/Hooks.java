@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
@@ -53,10 +54,7 @@ public final class Hooks {
     }
 
     private static String describe(Action.RunHook run, String failure) {
-        String subject = run.hook() == Hook.PRE_FAILOVER ? "" : " for " + run.newMaster();
-        String nextStep = run.hook() == Hook.POST_PROMOTE ? "; it is not repeated, so do its work by hand" : "";
-        return run.hook().text()
-                + (failure.isEmpty() ? " succeeded" + subject : " failed" + subject + ": " + failure + nextStep);
+        return TimelineText.hookEnded(run.hook(), run.newMaster(), failure);
     }
 
     /** What the log and this leader know about the hooks of a reparent; it waits for nothing. */
@@ -115,7 +113,7 @@ public final class Hooks {
     private List<Action> await(Round round, Action.RunHook run) {
         Reparent reparent = round.reparent();
         String alias = round.cluster().alias();
-        String name = "the " + run.hook().text() + " hook";
+
         boolean isVeto = run.hook() == Hook.PRE_FAILOVER;
         boolean isOverridden = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
                 || (reparent.kind() == Reparent.Kind.FORCED_SWITCHOVER && isVeto);
@@ -125,17 +123,17 @@ public final class Hooks {
         }
         round.attempt().stopClock(round.now().monotonic());
         if (result == null) {
-            return List.of(run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, name + " is running")));
+            return List.of(
+                    run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, TimelineText.hookRunning(run.hook()))));
         }
-        String problem = name + " failed: " + result.failure;
+        String problem = TimelineText.hookFailed(run.hook(), result.failure);
         // the command names the candidate, unless it is provisional, or would be refused by now
         boolean isChosen = (!isVeto || !reparent.to().equals(reparent.from()))
                 && round.candidates().canBeForced(Objects.requireNonNull(run.newMaster()));
         HostPort candidate = isChosen ? run.newMaster() : null;
         if (!reparent.isFailover()) {
-            return round.rollBack(problem + "; fix the hook, "
-                    + (isVeto ? "or run" : "and run") + " " + Commands.switchover(alias, candidate)
-                    + (isVeto ? " --ignore hook-veto" : ""));
+            return round.rollBack(TimelineText.hookAbortsSwitchover(
+                    run.hook(), result.failure, Commands.switchover(alias, candidate)));
         }
         List<Action> actions = new ArrayList<>();
         actions.add(new Action.Wait(

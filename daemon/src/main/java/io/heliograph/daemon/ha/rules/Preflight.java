@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -83,7 +84,7 @@ public final class Preflight {
     private void check(@Nullable HostPort to) {
         if (cluster.isDemoting()
                 && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
-            block(Kind.SWITCHOVER_RUNNING, "a switchover is already running; see " + Commands.show(cluster.alias()));
+            block(Kind.SWITCHOVER_RUNNING, PreflightText.switchoverRunning(Commands.show(cluster.alias())));
         }
         if (request.isFailover()) {
             checkMasterForFailover();
@@ -93,7 +94,7 @@ public final class Preflight {
         if (to == null) {
 
             blockers.add(new Blocker(
-                    Kind.NO_CANDIDATE, null, "no replica can be promoted", request.isFailover() ? forceCommand() : ""));
+                    Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, request.isFailover() ? forceCommand() : ""));
             candidates.all().forEach(this::checkReplica);
         } else {
             checkCandidate(to);
@@ -141,8 +142,8 @@ public final class Preflight {
         if (!kind.isIgnorable()) {
             blockers.add(new Blocker(kind, server, message, ""));
         } else if (!request.ignores(kind)) {
-            String option = request.isFailover() ? "--force" : "--ignore " + kind.text();
-            blockers.add(new Blocker(kind, server, message + "; to proceed anyway, add " + option, ""));
+
+            blockers.add(new Blocker(kind, server, PreflightText.overridable(message, kind, request.isFailover()), ""));
         }
     }
 
@@ -153,36 +154,29 @@ public final class Preflight {
     }
 
     private void checkMasterForSwitchover() {
-        String master = "the master " + from;
-        String failover = "run " + Commands.failover(cluster.alias());
+        ServerStatus.BlockedWrites blocked = blockedWrites();
         if (outcome(from).state() == Outcome.State.ERROR) {
             blockProbeFailed(from);
         } else if (!statuses.containsKey(from)) {
             block(
                     Kind.MASTER_UNREACHABLE,
-                    master + " is unreachable (" + outcome(from).message() + "); if it is dead, " + failover);
-        } else if (blockedWrites() != null) {
-            block(
-                    Kind.WRITES_BLOCKED,
-                    master + " is reachable, but " + blockedWrites() + "; to promote a replica anyway, " + failover);
+                    PreflightText.masterUnreachable(from, outcome(from).message(), cluster.alias()));
+        } else if (blocked != null) {
+            block(Kind.WRITES_BLOCKED, PreflightText.writesBlocked(from, blocked, cluster.alias()));
         } else if (!isMasterWritable() && view.isReachable(from)) {
-            block(Kind.MASTER_READ_ONLY, master + " is read-only; to promote a replica, " + failover);
+            block(Kind.MASTER_READ_ONLY, PreflightText.masterReadOnly(from, cluster.alias()));
         }
     }
 
     /** While a failover runs, the stores name no master, so that applications cannot use even a writable one. */
     private void checkMasterForFailover() {
         boolean hasError = outcome(from).state() == Outcome.State.ERROR;
-        String error = "the master " + from + " responds with an error ("
-                + outcome(from).message() + ")";
+        String error = hasError ? outcome(from).message() : "";
         boolean isWritable = isMasterWritable() || (hasError && probedMaster != null && probedMaster.writable());
         if (isWritable && blockedWrites() == null && !cluster.isDemoting()) {
-            block(
-                    Kind.MASTER_REACHABLE,
-                    (hasError ? error : "the master " + from + " is reachable") + "; run "
-                            + Commands.switchover(cluster.alias(), null) + ", or shut the master down first");
+            block(Kind.MASTER_REACHABLE, PreflightText.masterReachable(from, error, cluster.alias()));
         } else if (hasError) {
-            block(Kind.POSSIBLE_DATA_LOSS, error + ", so that it cannot be fenced: shut it down first");
+            block(Kind.POSSIBLE_DATA_LOSS, PreflightText.cannotBeFenced(from, error));
         }
     }
 
@@ -194,19 +188,16 @@ public final class Preflight {
 
     private void checkCandidate(HostPort to) {
         if (to.equals(from)) {
-            block(Kind.INVALID_CANDIDATE, to + " is already the master");
+            block(Kind.INVALID_CANDIDATE, PreflightText.alreadyMaster(to));
         } else if (!monitored.contains(to)) {
-            block(Kind.INVALID_CANDIDATE, to + " is not one of the monitored servers");
+            block(Kind.INVALID_CANDIDATE, PreflightText.unmonitored(to));
         } else if (!statuses.containsKey(to)) {
             blockProbeFailed(to);
         } else {
             candidatesFor(request.withCandidate(to)).get(to).ifPresent(this::checkReplica);
             statuses.forEach((other, its) -> {
                 if (Flavor.isOlder(its.version(), status(to).version())) {
-                    block(
-                            Kind.OLDER_VERSION,
-                            other,
-                            other + " runs an older version than " + to + ", and may fail to replicate from it");
+                    block(Kind.OLDER_VERSION, other, PreflightText.olderVersion(other, to));
                 }
             });
         }
@@ -228,15 +219,14 @@ public final class Preflight {
             block(
                     Kind.IDENTITY_CHANGED,
                     server,
-                    server + " has other data than before: to accept it, run "
-                            + Commands.acceptServer(cluster.alias(), server));
+                    PreflightText.identityChanged(server, Commands.acceptServer(cluster.alias(), server)));
         }
         if (!server.equals(to)) {
             status.replicationBlockers()
                     .forEach(reason -> block(Candidates.kindOfSettings(status), server, server + " " + reason));
         }
         if (isSemiSync() && !status.supportsSemiSync()) {
-            block(Kind.MISSING_PLUGIN, server, server + " lacks the plugins for semi-synchronous replication");
+            block(Kind.MISSING_PLUGIN, server, PreflightText.missingPlugins(server));
         }
     }
 
@@ -248,11 +238,7 @@ public final class Preflight {
     public void checkPurged(GtidSet purged) {
         statuses.forEach((server, status) -> {
             if (!server.equals(candidate) && !status.sources().isEmpty() && status.needsAnyOf(purged)) {
-                block(
-                        Kind.PURGED_TRANSACTIONS,
-                        server,
-                        server + " needs transactions that " + candidate
-                                + " has purged from its binary log, and would keep its source until it has applied them");
+                block(Kind.PURGED_TRANSACTIONS, server, PreflightText.needsPurged(server, candidate));
             }
         });
     }
@@ -275,7 +261,7 @@ public final class Preflight {
             blockers.add(new Blocker(
                     Kind.POSSIBLE_DATA_LOSS,
                     from,
-                    "the cluster is not protected: " + from + " may have the only copy of acknowledged writes",
+                    PreflightText.unprotected(from),
                     Commands.forceFailover(cluster.alias(), to)));
         }
         // the CLI names the best candidate, too, once the operator has confirmed it
@@ -286,10 +272,7 @@ public final class Preflight {
             }
             boolean isExempt = server.equals(from) || server.equals(to) || hasNoLaterWrites(server);
             if (!statuses.containsKey(server) && !isExempt) {
-                block(
-                        Kind.POSSIBLE_DATA_LOSS,
-                        server,
-                        server + " is unreachable, and may have transactions that the other replicas lack");
+                block(Kind.POSSIBLE_DATA_LOSS, server, PreflightText.unreachableMayHaveMore(server));
             }
             if (to == null
                     || !view.isReachable(to)
@@ -304,8 +287,7 @@ public final class Preflight {
                 blockers.add(new Blocker(
                         Kind.POSSIBLE_DATA_LOSS,
                         server,
-                        server + " has transactions that " + to + " lacks"
-                                + (isBest ? ", and cannot pass them on" : ""),
+                        PreflightText.hasMoreThanCandidate(server, to, isBest),
                         Commands.forceFailover(cluster.alias(), to)));
             }
         }
@@ -409,6 +391,6 @@ public final class Preflight {
                 outcome(server).cause() == Outcome.Cause.UNSUPPORTED_VERSION
                         ? Kind.UNSUPPORTED_VERSION
                         : Kind.PROBE_FAILED,
-                "the probe of " + server + " failed: " + outcome(server).message());
+                PreflightText.probeFailed(server, outcome(server).message()));
     }
 }

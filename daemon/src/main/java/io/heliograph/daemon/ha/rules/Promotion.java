@@ -6,6 +6,8 @@ import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -53,12 +55,13 @@ final class Promotion {
     private List<Action> awaitMaster() {
         return round.isReachable(master)
                 ? List.of()
-                : Round.await(master, "is published, but unreachable", Commands.forceFailover(cluster.alias(), null));
+                : Round.await(
+                        master, ServerClauses.PUBLISHED_BUT_UNREACHABLE, Commands.forceFailover(cluster.alias(), null));
     }
 
     private List<Action> finishPromotion() {
         return round.at(master).writable() && round.at(master).source() == null
-                ? List.of(new Action.Enter(Reparent.Phase.REPOINTING, master + " accepts writes"))
+                ? List.of(new Action.Enter(Reparent.Phase.REPOINTING, TimelineText.acceptsWrites(master)))
                 : List.of();
     }
 
@@ -70,7 +73,7 @@ final class Promotion {
     /** The old master of a failover can return at any moment. */
     private List<Action> fenceOldMaster() {
         if (attempt.beingFenced != null && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
-            return Round.await(attempt.beingFenced, "is being fenced", "");
+            return Round.await(attempt.beingFenced, ServerClauses.BEING_FENCED, "");
         }
         return round.hasTakenLongerThan(Attempt.TIMEOUT) && reparent.semiSync().requiredAcks() > 0
                 ? List.of() // stop trying: without replicas, the old master's commits get no ACK
@@ -137,7 +140,7 @@ final class Promotion {
         List<String> parts = new ArrayList<>();
         byOutcome.forEach((text, servers) -> parts.add(text + ": " + String.join(", ", servers)));
         if (parts.isEmpty()) {
-            parts.add("all servers replicate from " + master);
+            parts.add(TimelineText.allReplicate(master));
         }
         String hookFailure = attempt.hooks().progress(reparent).postPromoteFailure();
         if (hookFailure != null && !hookFailure.isEmpty()) {
@@ -150,17 +153,17 @@ final class Promotion {
     private Optional<String> outcome(HostPort server) {
         ProbeResult replica = round.at(server);
         if (cluster.roles().has(server, Flag.ERRANT)) {
-            return Optional.of("not repointed, because of errant transactions");
+            return Optional.of(TimelineText.NOT_REPOINTED_ERRANT);
         } else if (!replica.isReachable()) {
             return Optional.of(
-                    cluster.roles().has(server, Flag.REJOIN) ? "unreachable, and repointed on return" : "unreachable");
+                    cluster.roles().has(server, Flag.REJOIN) ? TimelineText.REPOINTED_ON_RETURN : "unreachable");
         } else if (cluster.roles().has(server, Flag.NEEDS_PURGED)) {
-            return Optional.of("repointed after applying the transactions that " + master + " has purged");
+            return Optional.of(TimelineText.repointedAfterPurged(master));
         } else if (!Replicas.isDownstreamOf(server, master, round.view())) {
-            return Optional.of("not repointed");
+            return Optional.of(TimelineText.NOT_REPOINTED);
         } else if (!replica.server().isReplicating()) {
-            return Optional.of("replication is stopped");
+            return Optional.of(TimelineText.REPLICATION_STOPPED);
         }
-        return replica.receiving() ? Optional.empty() : Optional.of("not connected");
+        return replica.receiving() ? Optional.empty() : Optional.of(TimelineText.NOT_CONNECTED);
     }
 }

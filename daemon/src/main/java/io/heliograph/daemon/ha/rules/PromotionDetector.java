@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -163,7 +165,7 @@ public final class PromotionDetector {
                 .flatMap(server -> Stream.ofNullable(rejection(server)))
                 .findFirst()
                 .map(rejection -> {
-                    String reason = rejection.server() + " was reported as promoted, but " + rejection.detail();
+                    String reason = ConditionText.promotionRejected(rejection.server(), rejection.detail());
                     // advice and command are about the server of the condition
                     return rejection.condition() == Condition.NONE
                             ? new Verdict(null, now.condition(), reason + "; " + now.description(), now.server())
@@ -328,14 +330,16 @@ public final class PromotionDetector {
         ProbeResult probe = view.get(server);
         if (!probe.writable()) {
             String reason = probe.isReachable()
-                    ? "is read-only"
-                    : view.servers().containsKey(server) ? "cannot be probed: " + probe.note() : "is not monitored";
+                    ? ServerClauses.READ_ONLY
+                    : view.servers().containsKey(server)
+                            ? ServerClauses.cannotBeProbed(probe.note())
+                            : ServerClauses.UNMONITORED;
             return reject(server, Condition.NONE, reason);
         }
         if (probe.receiving()
                 && !server.equals(view.get(probe.source()).source())
                 && (members.isWritable || !published.equals(probe.source()))) {
-            return reject(server, Condition.NONE, "still replicates from " + probe.source());
+            return reject(server, Condition.NONE, ServerClauses.stillReplicates(probe.source()));
         }
         boolean isPostgres = probe.server().timeline() > 0;
         boolean isPromoted = probe.server().timeline()
@@ -351,7 +355,7 @@ public final class PromotionDetector {
                         && members.isMember(other)
                         && promotedMillis(other) <= lastWritableMillis);
         if (isOutdated) {
-            return reject(server, Condition.NONE, "was superseded by a later promotion");
+            return reject(server, Condition.NONE, ServerClauses.SUPERSEDED);
         }
         boolean hasRival = members.isWritable
                 || members.anyOther(
@@ -372,16 +376,12 @@ public final class PromotionDetector {
                     describeGap(probe.server().position(), required.get(0).position()));
         }
         return probe.history().changedMillis() > master.history().changedMillis()
-                ? reject(
-                        server,
-                        Condition.NONE,
-                        "was promoted before the current master " + published + ", so the report is out of date")
+                ? reject(server, Condition.NONE, ServerClauses.promotedEarlier(published))
                 : null;
     }
 
     private static String describeGap(GtidSet executed, GtidSet required) {
-        return "has " + (executed.isEmpty() ? "no transactions with a GTID" : executed)
-                + (required.isEmpty() ? "" : "; it needs " + required);
+        return ServerClauses.hasTooLittle(executed, required);
     }
 
     private static Verdict reject(HostPort server, Condition condition, String reason) {

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -52,18 +53,18 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         List<HostPort> others =
                 candidates.stream().filter(server -> !server.equals(best)).toList();
         if (others.isEmpty()) {
-            return "the only candidate";
+            return ReadinessText.ONLY_CANDIDATE;
         }
         if (others.stream().allMatch(this::isTooNew) && !isTooNew(best)) {
-            return "the other servers can replicate from its version";
+            return ReadinessText.OLDEST_VERSION;
         }
         if (placement().preferred().contains(best)) {
             return "preferred";
         }
         if (placement().isSameDataCentre(cluster.master().address(), best)) {
-            return "in the data centre of the master";
+            return ReadinessText.SAME_DATA_CENTRE;
         }
-        return "no other candidate is more up to date";
+        return ReadinessText.MOST_UP_TO_DATE;
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -25,11 +27,11 @@ public final class ReadTraffic {
             RegisteredCluster cluster, HostPort server, ClusterView probes, long maxLagMillis, long millis) {
         HostPort master = cluster.master().address();
         if (server.equals(master)) {
-            return server + " is the master";
+            return ConditionText.isMaster(server);
         }
         if (cluster.isInMaintenance(server, millis)) {
-            return server + " is in maintenance "
-                    + Blocker.until(cluster.restrictions().pausedUntil(server));
+            return ConditionText.inMaintenance(
+                    server, Blocker.until(cluster.restrictions().pausedUntil(server)));
         }
         ClusterView view = ErrantTransactions.mark(cluster, probes);
         Set<HostPort> path = new HashSet<>();
@@ -38,34 +40,34 @@ public final class ReadTraffic {
             ProbeResult probe = view.get(current);
             String problem = problem(probe, view, maxLagMillis);
             if (!problem.isEmpty()) {
-                return (current.equals(server) ? "" : "its source ") + current + " " + problem;
+                return ConditionText.unfitForReads(current.equals(server), current, problem);
             }
             current = Objects.requireNonNull(probe.source());
             if (current.equals(master)) {
                 return "";
             }
         }
-        return server + " does not replicate from the master, " + master;
+        return ConditionText.notBelowMaster(server, master);
     }
 
     private static String problem(ProbeResult probe, ClusterView view, long maxLagMillis) {
         if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
-            return "has not been probed recently";
+            return ServerClauses.NOT_PROBED_RECENTLY;
         }
         if (!probe.isReachable()) {
-            return "fails its probe: " + probe.note();
+            return ServerClauses.failsProbe(probe.note());
         }
         if (probe.source() == null || !probe.receiving() || !probe.server().isReplicating()) {
-            return "does not replicate";
+            return ServerClauses.NOT_REPLICATING;
         }
         if (!probe.errant().isEmpty()
                 || !ErrantTransactions.skipped(probe, view).isEmpty()) {
-            return "has errant or skipped transactions";
+            return ServerClauses.ERRANT_OR_SKIPPED;
         }
         int lag = probe.server().lagSeconds();
         if (lag < 0) {
-            return "has an unknown replication lag";
+            return ServerClauses.LAG_UNKNOWN;
         }
-        return lag * 1000L > maxLagMillis ? "is " + lag + " s behind" : "";
+        return lag * 1000L > maxLagMillis ? ServerClauses.behind(lag) : "";
     }
 }

@@ -3,6 +3,9 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -27,27 +30,27 @@ public final class RejoinCheck {
         ProbeResult probe = view.get(server);
         ServerStatus status = probe.server();
         if (server.equals(master)) {
-            return blocker(Kind.INVALID_CANDIDATE, server, "is the master");
+            return blocker(Kind.INVALID_CANDIDATE, server, ServerClauses.IS_MASTER);
         } else if (cluster.isChangingMaster()) {
-            return Optional.of(new Blocker(Kind.WAITING, "a switchover or failover is running"));
+            return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));
         } else if (!view.get(master).writable()) {
             return blocker(
                     view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.MASTER_UNREACHABLE,
                     master,
-                    "is the master, and accepts no writes");
+                    ServerClauses.MASTER_NOT_WRITABLE);
         } else if (probe.state() == ProbeResult.State.OTHER_IDENTITY) {
             return Optional.of(new Blocker(
                     Kind.IDENTITY_CHANGED,
                     server,
-                    server + " has other data than before, which you must accept first",
+                    PreflightText.mustAcceptFirst(server),
                     Commands.acceptServer(cluster.alias(), server)));
         } else if (!probe.isReachable()) {
-            return blocker(Kind.PROBE_FAILED, server, "cannot be probed: " + probe.note());
+            return blocker(Kind.PROBE_FAILED, server, ServerClauses.cannotBeProbed(probe.note()));
         } else if (probe.writable()) {
-            return Optional.of(
-                    new Blocker(Kind.SPLIT_BRAIN, server, server + " is writable", Commands.makeReadOnly(server)));
+            return Optional.of(new Blocker(
+                    Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Commands.makeReadOnly(server)));
         } else if (probe.isConnected()) {
-            return blocker(Kind.WRONG_SOURCE, server, "already replicates from " + probe.source());
+            return blocker(Kind.WRONG_SOURCE, server, ServerClauses.alreadyReplicates(probe.source()));
         } else if (!status.replicationBlockers().isEmpty()) {
             return blocker(
                     Kind.REPLICATION_SETTINGS,
@@ -57,11 +60,7 @@ public final class RejoinCheck {
         GtidSet errant = status.retrieved().subtract(view.get(master).server().executed());
         return errant.isEmpty()
                 ? Optional.empty()
-                : blocker(
-                        Kind.ERRANT_TRANSACTIONS,
-                        server,
-                        "has transactions that " + master + " lacks: " + errant
-                                + "; save them, then rebuild the server");
+                : blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
     }
 
     private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {

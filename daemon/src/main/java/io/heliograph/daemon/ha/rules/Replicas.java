@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -46,7 +47,7 @@ public final class Replicas {
         Map<HostPort, ProbeResult> results = new HashMap<>();
         for (HostPort server : servers) {
             Outcome<ServerStatus> outcome =
-                    outcomes.getOrDefault(server, Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"));
+                    outcomes.getOrDefault(server, Outcome.failed(Outcome.State.UNREACHABLE, ConditionText.NO_RESPONSE));
             ServerStatus status = outcome.value();
             if (status == null) {
                 results.put(server, ProbeResult.failed(outcome));
@@ -242,7 +243,7 @@ public final class Replicas {
                     return new Blocker(
                             Blocker.Kind.SPLIT_BRAIN,
                             server,
-                            server + " is writable, but is not the published master",
+                            ConditionText.rival(server),
                             isComplete ? Commands.publish(cluster, server) : otherwise);
                 });
     }

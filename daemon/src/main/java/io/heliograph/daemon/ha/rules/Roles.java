@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -391,10 +392,7 @@ public final class Roles {
         Duration waited = memory.rejoinTime(server, now.monotonic());
         if (waited.compareTo(REJOIN_TIMEOUT) < 0 && Replicas.isReceiverStarted(replica) && !replica.isConnected()) {
             String error = replica.server().sources().get(0).error();
-            return Round.await(
-                    server,
-                    "is not connected to " + replica.source() + " yet" + (error.isEmpty() ? "" : ": " + error),
-                    "");
+            return Round.await(server, ServerClauses.notConnectedYet(replica.source(), error.isEmpty(), error), "");
         }
         boolean isEarly = state.has(server, Flag.REPLACED) && waited.compareTo(REJOIN_QUIET_PERIOD) < 0;
         return isEarly || !view.isReachable(replica.source()) ? POLL : List.of();

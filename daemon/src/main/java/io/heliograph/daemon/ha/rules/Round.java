@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
@@ -119,12 +120,11 @@ public record Round(
     /** The step that says how the old master is fenced; valid once the pre-promote hook or the publication is due. */
     public Step fencedStep() {
         HostPort old = reparent().from();
-        String timeout = attempt.pendingFence.isEmpty() ? "" : "; fencing timed out: " + attempt.pendingFence;
         return step(
                 Step.Type.FENCED,
                 reparent().isFailover()
-                        ? "the replicas no longer receive from " + old + timeout
-                        : old + " is read-only");
+                        ? TimelineText.receiversStopped(old, attempt.pendingFence)
+                        : TimelineText.readOnly(old));
     }
 
     List<Action> rollBack(String cause) {

@@ -6,6 +6,8 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.fsm.RegisteredCluster;
@@ -49,21 +51,17 @@ public final class SetupCheck {
                     && status.hasLongNetTimeout()
                     && status.mustDrainForTimeouts()
                     && !isAccepted(cluster, next, server)) {
-                problems.add(
-                        Blocker.about(
-                                Blocker.Kind.REPLICATION_SETTINGS,
-                                server,
-                                "needs " + String.join(", ", missingOnReplica(server))
-                                        + ", which you must set yourself: it is delayed, and MariaDB would discard its relay log"));
+                problems.add(Blocker.about(
+                        Blocker.Kind.REPLICATION_SETTINGS,
+                        server,
+                        ServerClauses.delayedNeedsSettings(String.join(", ", missingOnReplica(server)))));
             }
         }
         if (!isAsynchronous()) {
             chooseAckReplicas();
         } else if (source.fencingAcks() > 0) {
             problems.add(Blocker.about(
-                    Blocker.Kind.REPLICATION_SETTINGS,
-                    master,
-                    "waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none"));
+                    Blocker.Kind.REPLICATION_SETTINGS, master, ServerClauses.SEMI_SYNC_WITH_MAX_DATA_LOSS));
         }
     }
 
@@ -88,8 +86,7 @@ public final class SetupCheck {
             problems.add(Blocker.about(
                     Blocker.Kind.REPLICATION_SETTINGS,
                     master,
-                    "has " + source.semiSyncClients() + " semi-synchronous replicas, but " + sending.size()
-                            + " of them are monitored: an unknown one could have the only copy of a transaction"));
+                    ServerClauses.unknownSemiSyncReplicas(source.semiSyncClients(), sending.size())));
         }
         replicas.stream()
                 .filter(server -> sending.contains(server)
@@ -116,20 +113,19 @@ public final class SetupCheck {
         if (ackReplicas.size() >= needed) {
             return;
         }
-        String shortage = ackReplicas.size() + " of the replicas can send semi-sync ACKs, but " + needed;
+
         if (isOn) {
-            warnings.add(shortage + " are needed to stay protected after a failover; add a replica with --server");
+            warnings.add(PreflightText.tooFewToStayProtected(ackReplicas.size(), needed));
             return;
         }
         String advice = replicas.stream()
                 .filter(server ->
                         !ackReplicas.contains(server) && !view.get(server).receiving())
                 .findFirst()
-                .map(server -> "first start or repair " + server)
-                .orElse("to accept data loss with asynchronous replication, add --max-data-loss 5s");
-        problems.add(new Blocker(
-                Blocker.Kind.ASYNCHRONOUS,
-                shortage + " must: after one is promoted, its commits need ACKs from the others; " + advice));
+                .map(server -> PreflightText.startOrRepair(server))
+                .orElse(PreflightText.ACCEPT_DATA_LOSS);
+        problems.add(
+                new Blocker(Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(ackReplicas.size(), needed, advice)));
     }
 
     /** The unmet requirements. */

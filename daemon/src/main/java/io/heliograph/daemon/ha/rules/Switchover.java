@@ -5,6 +5,8 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -55,14 +57,14 @@ final class Switchover {
 
     private List<Action> checkServers() {
         if (!round.isReachable(master) || !round.isReachable(candidate)) {
-            return Round.await(round.isReachable(master) ? candidate : master, "is unreachable", abort());
+            return Round.await(round.isReachable(master) ? candidate : master, ServerClauses.UNREACHABLE, abort());
         }
         // checked in every round: the candidate can inherit them from an intermediate master at any time
         GtidSet errant = round.at(candidate).errant();
         if (errant.isEmpty()) {
             return List.of();
         }
-        String problem = "has errant transactions: " + errant;
+        String problem = ServerClauses.errant(errant);
         return round.at(master).writable()
                 ? Round.await(candidate, problem, abort())
                 : round.rollBack(candidate + " " + problem);
@@ -75,14 +77,14 @@ final class Switchover {
         }
         GtidSet applied = round.at(candidate).server().executed();
         if (round.at(master).server().executed().subtract(applied).size() > MAX_BACKLOG) {
-            return Round.await(candidate, "has too much replication lag", abort());
+            return Round.await(candidate, ServerClauses.TOO_MUCH_LAG, abort());
         }
         if (attempt.marker == null) {
             return Round.run(master, new Operation.WriteMarker());
         }
         return applied.contains(attempt.marker)
                 ? Round.run(master, new Operation.Demote())
-                : Round.await(candidate, "has not applied the newest transactions", abort());
+                : Round.await(candidate, ServerClauses.MARKER_NOT_APPLIED, abort());
     }
 
     private List<Action> awaitCatchUp() {
@@ -91,7 +93,7 @@ final class Switchover {
                         .executed()
                         .contains(round.at(master).server().executed())
                 ? List.of()
-                : Round.await(candidate, "is applying the last transactions", abort());
+                : Round.await(candidate, ServerClauses.APPLYING_LAST_TRANSACTIONS, abort());
     }
 
     private List<Action> awaitQuietMaster() {
@@ -103,7 +105,7 @@ final class Switchover {
             attempt.demotedGtids = status.executed();
         }
         if (!attempt.demotedGtids.contains(status.executed())) {
-            return round.rollBack(Attempt.privilegedWriter("a client", master));
+            return round.rollBack(Attempt.privilegedWriter(TimelineText.ANY_CLIENT, master));
         }
         attempt.oldMasterQuiet.observe(round.sample(), true);
         // a commit counts only if two checks see it
@@ -118,9 +120,7 @@ final class Switchover {
                 round.reparent().reason(),
                 List.of(
                         round.fencedStep(),
-                        round.step(
-                                Step.Type.CANDIDATE_CHOSEN,
-                                candidate + " has applied every transaction of " + master)));
+                        round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.caughtUp(candidate, master))));
     }
 
     private String abort() {

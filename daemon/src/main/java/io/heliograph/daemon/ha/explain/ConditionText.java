@@ -1,0 +1,104 @@
+package io.heliograph.daemon.ha.explain;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.net.HostPort;
+import org.jspecify.annotations.Nullable;
+
+/** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
+public final class ConditionText {
+
+    public static final String FAILOVER_BLOCKED = "the failover is blocked";
+    public static final String SWITCHOVER_BLOCKED = "the switchover is blocked";
+    public static final String FAILOVER_SLOW =
+            "the master is unreachable, and its failover is slow: check its timeline, and that the group has a leader";
+    public static final String DEAD_MASTER_BLOCKED = "the master is unreachable, and automatic failover is blocked";
+    public static final String STAYS_READ_ONLY = "the master is read-only, and stays so";
+    public static final String IS_STARTING = " is starting";
+    public static final String AUTOMATIC_FAILOVER_ON = "automatic failover is on";
+    public static final String FAILOVER_HANDICAPPED = "an automatic failover could not fence or repoint every server";
+    public static final String FAILOVER_UNAVAILABLE = "automatic failover is unavailable";
+    public static final String NEEDS_REPLACEMENT =
+            " --server REPLACEMENT, because a monitored cluster needs two servers";
+    public static final String NO_RESPONSE = "no response in time";
+
+    private ConditionText() {}
+
+    public static String startsAfter(String delay) {
+        return " starts when the master has been dead for " + delay;
+    }
+
+    public static String automaticFailoverTo(HostPort candidate, String start) {
+        return "an automatic failover to " + candidate + start;
+    }
+
+    public static String committingAlone(HostPort master, String advice) {
+        return master
+                + " commits without semi-sync ACKs, and has the only copy of its newest writes (MariaDB with init_rpl_role"
+                + " can truncate them after a crash): " + advice;
+    }
+
+    public static String needsPurged(HostPort replica, HostPort master, String advice) {
+        return replica + " needs transactions that " + master + " has purged from its binary log: " + advice;
+    }
+
+    public static String acksAtStartup(HostPort replica, String advice) {
+        return replica + " has started with semi-sync ACKs on: " + advice;
+    }
+
+    public static String selfFenced(HostPort master, String cause) {
+        return master + " was demoted, because " + cause;
+    }
+
+    public static String selfFencedAdvice(String command) {
+        return "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
+                + " node has promoted a replica, run " + command;
+    }
+
+    public static String selfFencingFailed(HostPort master) {
+        return master + " may have been replaced, and this node, which has no quorum, cannot demote it";
+    }
+
+    public static String selfFencingCause(HostPort unconfirmed) {
+        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
+    }
+
+    public static String masterInMaintenance(String until) {
+        return "the master is unreachable, and is in maintenance " + until;
+    }
+
+    public static String faultOf(HostPort server, boolean isFormerMaster, String fault) {
+        return server + (isFormerMaster ? ", the former master, " : " ") + fault;
+    }
+
+    public static String diverged(HostPort server, String count, HostPort master, GtidSet errant) {
+        return server + " has " + count + " that " + master + " lacks: " + errant;
+    }
+
+    public static String notRejoined(HostPort server) {
+        return server + " had errant transactions, and has not rejoined";
+    }
+
+    public static String promotionRejected(@Nullable HostPort server, String cause) {
+        return server + " was reported as promoted, but " + cause;
+    }
+
+    public static String isMaster(HostPort server) {
+        return server + " is the master";
+    }
+
+    public static String inMaintenance(HostPort server, String until) {
+        return server + " is in maintenance " + until;
+    }
+
+    public static String unfitForReads(boolean isItself, HostPort server, String problem) {
+        return (isItself ? "" : "its source ") + server + " " + problem;
+    }
+
+    public static String notBelowMaster(HostPort server, HostPort master) {
+        return server + " does not replicate from the master, " + master;
+    }
+
+    public static String rival(HostPort server) {
+        return server + " is writable, but is not the published master";
+    }
+}

@@ -1,0 +1,173 @@
+package io.heliograph.daemon.ha.explain;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What can be said about one server. Each continues a sentence whose subject is that server's address. */
+public final class ServerClauses {
+
+    public static final String NO_PROMOTE = "is excluded from promotion (--no-promote)";
+    public static final String NOT_THE_NAMED_CANDIDATE = "is not the candidate that the operator has named";
+    public static final String LACKS_PRIVILEGES = "denies Heliograph's user the privileges for a promotion";
+    public static final String IN_OTHER_DATA_CENTRE = "is not in the data centre of the master";
+    public static final String UNRELATED_DATA = "has the data of another cluster";
+    public static final String IDENTITY_CHANGED = "has other data than before";
+    public static final String NOT_PROBED_YET = "has not been probed yet";
+    public static final String WRITABLE_WITH_UNRELATED_DATA = "accepts writes, and has the data of another cluster";
+    public static final String WRITABLE_REPLICA = "is a replica, and accepts writes";
+    public static final String PUBLISHED_BUT_UNMONITORED = "is published, but not monitored";
+    public static final String UNCONFIRMED_PROMOTION = "is writable, but nothing confirms that it is the new master";
+    public static final String UNMONITORED_NEW_MASTER =
+            "seems to be the new master: all servers replicate from it. It is not monitored";
+    public static final String NO_LONGER_DEAD = "no longer counts as dead, but the leader cannot query it";
+    public static final String MAY_STILL_BE_WRITABLE = "is unreachable, and may still be writable";
+    public static final String RECEIVING_LAST_TRANSACTIONS = "is receiving the last transactions";
+    public static final String MAY_HAVE_MORE = "is unreachable, and may have transactions that the others lack";
+    public static final String CAN_STILL_ACKNOWLEDGE =
+            "can still acknowledge commits: its applier is stopped, and stopping its receiver would discard its relay log";
+    public static final String RESTARTED_UNVERIFIED =
+            "was restarted, and may have lost transactions that no other replica has";
+    public static final String AWAITING_SELF_FENCE = "may be isolated; waiting for self-fencing";
+    public static final String BEING_FENCED = "is being fenced";
+    public static final String APPLYING_RELAY_LOG = "is applying its relay log";
+    public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";
+    public static final String READ_ONLY = "is read-only";
+    public static final String UNMONITORED = "is not monitored";
+    public static final String SUPERSEDED = "was superseded by a later promotion";
+    public static final String NOT_PROBED_RECENTLY = "has not been probed recently";
+    public static final String NOT_REPLICATING = "does not replicate";
+    public static final String ERRANT_OR_SKIPPED = "has errant or skipped transactions";
+    public static final String LAG_UNKNOWN = "has an unknown replication lag";
+    public static final String IS_MASTER = "is the master";
+    public static final String MASTER_NOT_WRITABLE = "is the master, and accepts no writes";
+    public static final String SEMI_SYNC_WITH_MAX_DATA_LOSS =
+            "waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none";
+    public static final String UNREACHABLE = "is unreachable";
+    public static final String TOO_MUCH_LAG = "has too much replication lag";
+    public static final String MARKER_NOT_APPLIED = "has not applied the newest transactions";
+    public static final String APPLYING_LAST_TRANSACTIONS = "is applying the last transactions";
+
+    private ServerClauses() {}
+
+    /** Joins several clauses about the same server. */
+    public static String all(List<String> clauses) {
+        return String.join("; it ", clauses);
+    }
+
+    public static String hasTooLittle(GtidSet executed, GtidSet required) {
+        return "has " + (executed.isEmpty() ? "no transactions with a GTID" : executed)
+                + (required.isEmpty() ? "" : "; it needs " + required);
+    }
+
+    public static String inMaintenance(String until) {
+        return "is in maintenance " + until;
+    }
+
+    public static String duplicateId(HostPort twin) {
+        return "has the same server_id or server_uuid as " + twin + ", which makes replication skip writes";
+    }
+
+    public static String unresponsive(String cause) {
+        return "does not respond: " + cause;
+    }
+
+    public static String respondsWithError(String error) {
+        return "responds with an error: " + error;
+    }
+
+    public static String wrongSource(HostPort master, boolean isSourceUnknown, @Nullable HostPort source) {
+        return "does not replicate from " + master + (isSourceUnknown ? "" : ", but from " + source);
+    }
+
+    public static String replicationStopped(boolean hasNoError, String error) {
+        return "does not replicate" + (hasNoError ? ": replication has stopped" : ": " + error);
+    }
+
+    public static String errantWithRemedy(GtidSet errant) {
+        return "has errant transactions: " + errant
+                + "; if they do not matter, commit empty transactions with these GTIDs on the master";
+    }
+
+    public static String skippedOwnTransactions(long count, GtidSet skipped) {
+        return "has skipped " + count + " of its own transactions, which a crash had removed: " + skipped;
+    }
+
+    public static String applierWaitsForAcks(String variable) {
+        return "; as a semi-sync master, its applier waits for ACKs (on that server, run set global " + variable
+                + " = 0)";
+    }
+
+    public static String lagging(int seconds, String cause) {
+        return "is " + seconds + " s behind" + cause;
+    }
+
+    public static String suspectedErrant(GtidSet suspected) {
+        return "may have errant transactions, which no other server has: " + suspected
+                + " (or it was the master before the others were rebuilt)";
+    }
+
+    public static String writesBlocked(ServerStatus.@Nullable BlockedWrites blocked) {
+        return "responds, but " + blocked;
+    }
+
+    public static String splitBrain(HostPort master) {
+        return "is writable too, and does not replicate from " + master;
+    }
+
+    public static String staleWritable(String cause) {
+        return "accepts writes, but cannot be the new master: it " + cause;
+    }
+
+    public static String receivingFrom(HostPort source) {
+        return "is receiving the last transactions from " + source;
+    }
+
+    public static String cannotBeProbed(String cause) {
+        return "cannot be probed: " + cause;
+    }
+
+    public static String stillReplicates(@Nullable HostPort source) {
+        return "still replicates from " + source;
+    }
+
+    public static String promotedEarlier(HostPort master) {
+        return "was promoted before the current master " + master + ", so the report is out of date";
+    }
+
+    public static String failsProbe(String cause) {
+        return "fails its probe: " + cause;
+    }
+
+    public static String behind(int seconds) {
+        return "is " + seconds + " s behind";
+    }
+
+    public static String alreadyReplicates(@Nullable HostPort source) {
+        return "already replicates from " + source;
+    }
+
+    public static String cannotRejoin(HostPort master, GtidSet errant) {
+        return "has transactions that " + master + " lacks: " + errant + "; save them, then rebuild the server";
+    }
+
+    public static String notConnectedYet(@Nullable HostPort source, boolean hasNoError, String error) {
+        return "is not connected to " + source + " yet" + (hasNoError ? "" : ": " + error);
+    }
+
+    public static String delayedNeedsSettings(String settings) {
+        return "needs " + settings
+                + ", which you must set yourself: it is delayed, and MariaDB would discard its relay log";
+    }
+
+    public static String unknownSemiSyncReplicas(int clients, int monitored) {
+        return "has " + clients + " semi-synchronous replicas, but " + monitored
+                + " of them are monitored: an unknown one could have the only copy of a transaction";
+    }
+
+    public static String errant(GtidSet errant) {
+        return "has errant transactions: " + errant;
+    }
+}

@@ -1,0 +1,126 @@
+package io.heliograph.daemon.ha.explain;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.net.HostPort;
+import org.jspecify.annotations.Nullable;
+
+/** The steps of a switchover or failover, and what it waits for. Each is one line without a full stop. */
+public final class TimelineText {
+
+    public static final String TIMED_OUT = "timed out";
+    public static final String NO_REACHABLE_CANDIDATE = "no reachable replica can be promoted";
+    public static final String NAMED_BY_OPERATOR = "named by the operator";
+    public static final String RECEIVED_MOST = "it has received the most transactions";
+    public static final String LOST_UNKNOWN_PERIOD = "an unknown period of writes before the failure may be lost";
+    public static final String NOT_REPOINTED_ERRANT = "not repointed, because of errant transactions";
+    public static final String REPOINTED_ON_RETURN = "unreachable, and repointed on return";
+    public static final String NOT_REPOINTED = "not repointed";
+    public static final String REPLICATION_STOPPED = "replication is stopped";
+    public static final String NOT_CONNECTED = "not connected";
+    public static final String ANY_CLIENT = "a client";
+
+    private TimelineText() {}
+
+    public static String demotionFailed(HostPort master, String cause) {
+        return master + " does not become read-only, because " + cause;
+    }
+
+    public static String privilegedWriter(String client, HostPort server) {
+        return client + " writes to " + server
+                + " although it is read-only; revoke READ_ONLY ADMIN and SUPER from this user";
+    }
+
+    public static String lostInRestart(HostPort master, String count, GtidSet lost) {
+        return master + " has lost at least " + count + " in its restart: " + lost;
+    }
+
+    public static String returnedAndStays(HostPort master, boolean hasNoLoss, String loss) {
+        return master + " has returned with all transactions of the replicas, and stays the master"
+                + (hasNoLoss ? "" : "; " + loss);
+    }
+
+    public static String backAndStays(HostPort master) {
+        return master + " is back with all transactions of the replicas, and stays the master";
+    }
+
+    public static String namedCandidateUnavailable(HostPort candidate) {
+        return candidate + " is unreachable, or cannot be promoted";
+    }
+
+    public static String cannotPassOn(HostPort server, HostPort candidate) {
+        return server + " has transactions that " + candidate + " lacks, and cannot pass them on";
+    }
+
+    public static String exceedsMaxDataLoss(HostPort candidate) {
+        return "promoting " + candidate + " would exceed the maximum data loss";
+    }
+
+    public static String donorHasPurged(HostPort candidate, HostPort donor) {
+        return candidate + " needs transactions that " + donor + " has purged from its binary log";
+    }
+
+    public static String lostTransactions(
+            HostPort candidate, String count, HostPort master, GtidSet lost, boolean areUnacknowledged) {
+        return candidate + " lacks at least " + count + " of " + master + ": " + lost
+                + (areUnacknowledged
+                        ? ". No application was told that they had committed"
+                        : ". Save them before a server that has them is rebuilt");
+    }
+
+    public static String lostPeriod(String before, boolean isFenced, String after) {
+        return "writes of the last " + before + " before the failure may be lost"
+                + (isFenced ? "" : ", and of " + after + " after it if the master was only cut off");
+    }
+
+    /**
+     * @param newMaster null if a failover has no candidate yet
+     * @param failure empty if the hook has succeeded
+     */
+    public static String hookEnded(Hook hook, @Nullable HostPort newMaster, String failure) {
+        String subject = hook == Hook.PRE_FAILOVER ? "" : " for " + newMaster;
+        String nextStep = hook == Hook.POST_PROMOTE ? "; it is not repeated, so do its work by hand" : "";
+        return hook.text()
+                + (failure.isEmpty() ? " succeeded" + subject : " failed" + subject + ": " + failure + nextStep);
+    }
+
+    public static String hookRunning(Hook hook) {
+        return "the " + hook.text() + " hook is running";
+    }
+
+    public static String hookFailed(Hook hook, String failure) {
+        return "the " + hook.text() + " hook failed: " + failure;
+    }
+
+    /** @param command repeats the switchover */
+    public static String hookAbortsSwitchover(Hook hook, String failure, String command) {
+        return hookFailed(hook, failure) + "; fix the hook, "
+                + (hook == Hook.PRE_FAILOVER ? "or run " + command + " --ignore hook-veto" : "and run " + command);
+    }
+
+    public static String acceptsWrites(HostPort master) {
+        return master + " accepts writes";
+    }
+
+    public static String allReplicate(HostPort master) {
+        return "all servers replicate from " + master;
+    }
+
+    public static String repointedAfterPurged(HostPort master) {
+        return "repointed after applying the transactions that " + master + " has purged";
+    }
+
+    /** @param pending what the nodes had not fenced when the time was up; empty for nothing */
+    public static String receiversStopped(HostPort master, String pending) {
+        return "the replicas no longer receive from " + master
+                + (pending.isEmpty() ? "" : "; fencing timed out: " + pending);
+    }
+
+    public static String readOnly(HostPort master) {
+        return master + " is read-only";
+    }
+
+    public static String caughtUp(HostPort candidate, HostPort master) {
+        return candidate + " has applied every transaction of " + master;
+    }
+}

@@ -21,6 +21,10 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
 
+    /** Counts the statements that change accounts, including replicated ones. Needs no privilege. */
+    static final String ACCOUNT_STATEMENTS =
+            "show global status where variable_name regexp '^Com_((create|alter|rename|drop)_user|set_password|grant|revoke|revoke_all)$'";
+
     /** As in {@code @@version}. */
     final String fullVersion;
 
@@ -185,8 +189,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** What a probe needs for {@link #showReplicaStatus}. */
     public abstract String probePrivilege();
 
-    /** A query whose result changes when an account is created, dropped, or altered, and rarely otherwise. */
-    public abstract String accountsVersionQuery();
+    /** Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the {@link #accountsPrivilege}. */
+    public abstract List<String> accountsVersionQueries();
 
     /** Lets the admin user see the replication accounts, and which clients {@link #canBypassReadOnly}. */
     public abstract String accountsPrivilege();

@@ -181,9 +181,11 @@ final class MariaDbFlavor extends Flavor {
         return "slave monitor";
     }
 
+    /** There is no counter for {@code SET PASSWORD}. */
     @Override
-    public String accountsVersionQuery() {
-        return "select sum(crc32(concat(user, host, priv))) as accounts from mysql.global_priv";
+    public List<String> accountsVersionQueries() {
+        return List.of(
+                ACCOUNT_STATEMENTS, "select sum(crc32(concat(user, host, priv))) as accounts from mysql.global_priv");
     }
 
     @Override

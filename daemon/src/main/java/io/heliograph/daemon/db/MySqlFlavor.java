@@ -182,10 +182,9 @@ final class MySqlFlavor extends Flavor {
         return "replication client";
     }
 
-    /** The admin user may not read the password hashes, so this counts the statements that can change them. */
     @Override
-    public String accountsVersionQuery() {
-        return "show global status where variable_name regexp '^Com_((create|alter|rename|drop)_user|set_password|grant|revoke|revoke_all)$'";
+    public List<String> accountsVersionQueries() {
+        return List.of(ACCOUNT_STATEMENTS);
     }
 
     @Override

@@ -76,13 +76,17 @@ public final class MySqlInspector implements AutoCloseable {
         return PurgedTransactions.read(admin);
     }
 
-    /** An opaque text that changes when an account changes, or the server restarts. Without the privilege to tell, only restarts change it. */
+    /** An opaque text that changes when the server restarts, and when an account changes, as far as this node's user can see that. */
     public synchronized String accountsVersion() throws IOException {
-        try {
-            return admin.last().run() + admin.run(admin.flavor().accountsVersionQuery());
-        } catch (ServerError e) {
-            return admin.last().run();
+        StringBuilder version = new StringBuilder(admin.last().run());
+        for (String query : admin.flavor().accountsVersionQueries()) {
+            try {
+                version.append(admin.run(query));
+            } catch (ServerError e) {
+                version.append(e.code());
+            }
         }
+        return version.toString();
     }
 
     /** Whether a power failure can remove commits from its binary log. */

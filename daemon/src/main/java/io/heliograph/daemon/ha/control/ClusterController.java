@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -117,6 +118,9 @@ final class ClusterController {
 
         /** See {@link Candidates.Observations#excluded}. */
         private Set<HostPort> excluded = Set.of();
+
+        /** The servers that were not replicating in their last probe. */
+        private final Set<HostPort> stopped = new HashSet<>();
 
         /** See {@link Candidates.Observations#replicationLoginProblem}. */
         private String replicationLoginProblem = "";
@@ -193,10 +197,7 @@ final class ClusterController {
                     refreshEvents(cluster);
                     testReplicationLogin(cluster);
                 }
-                result.value()
-                        .result()
-                        .filter(status -> server.equals(cluster.master().address()) || !status.isReplicating())
-                        .ifPresent(status -> rememberExcluded(cluster, server));
+                result.value().result().ifPresent(status -> observeForExclusion(cluster, server, status));
                 advance();
             }
         });
@@ -644,6 +645,19 @@ final class ClusterController {
     private Candidates.Observations observations(RegisteredCluster cluster) {
         return new Candidates.Observations(
                 missingPrivileges, tenure(cluster).excluded, tenure(cluster).replicationLoginProblem);
+    }
+
+    private void observeForExclusion(RegisteredCluster cluster, HostPort server, ServerStatus status) {
+        Tenure current = tenure(cluster);
+        if (server.equals(current.master) || !status.isReplicating()) {
+            current.stopped.add(server);
+            rememberExcluded(cluster, server);
+        } else if (current.stopped.remove(server) && !cluster.isDemoting()) {
+            // the operator has started it, perhaps so that it replaces the dead master
+            current.excluded = current.excluded.stream()
+                    .filter(other -> !other.equals(server))
+                    .collect(Collectors.toSet());
+        }
     }
 
     /**

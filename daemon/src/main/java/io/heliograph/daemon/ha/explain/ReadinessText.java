@@ -101,6 +101,12 @@ public final class ReadinessText {
         return "if the master's whole data centre, " + dataCentre + ", fails, there is no automatic failover";
     }
 
+    /** @param fault begins with the replica's address */
+    public static String lastResort(String fault) {
+        return fault
+                + ": for lack of a better candidate, a failover would promote it, once it has applied its relay log";
+    }
+
     public static String acksWithoutPassingOn(HostPort replica) {
         return replica
                 + " sends ACKs, but cannot pass transactions on: the failover is blocked if only it has the last one";

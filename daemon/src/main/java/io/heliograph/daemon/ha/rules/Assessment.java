@@ -85,6 +85,7 @@ public record Assessment(
         HostPort best = ranking.best(listed).orElseThrow();
         List<String> warnings = warnings(candidates, safe);
         forecast(best).ifPresent(warnings::add);
+        candidates.lastResorts().forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
                 best, ranking.reason(best, listed), listed, cluster.policy().maxDataLossMillis(), warnings);

@@ -47,6 +47,10 @@ public final class Candidates {
             Kind.INVALID_CANDIDATE,
             Kind.DUPLICATE_SERVER_ID);
 
+    /** The blockers that only a comparison with a live master shows. */
+    private static final Set<Kind> ENDING_WITH_MASTER =
+            EnumSet.of(Kind.REPLICA_LAGGING, Kind.SUSPECTED_ERRANT_TRANSACTIONS);
+
     /** What a replica may do in a reparent. */
     public enum Standing {
         /** It may be promoted. */
@@ -145,6 +149,8 @@ public final class Candidates {
 
     private final Map<HostPort, Candidate> replicas = new LinkedHashMap<>();
 
+    private final List<Candidate> lastResorts = new ArrayList<>();
+
     private Candidates(
             RegisteredCluster cluster,
             ClusterView view,
@@ -162,6 +168,38 @@ public final class Candidates {
         replicasOf(cluster)
                 .filter(server -> !view.isAlias(server))
                 .forEach(server -> replicas.put(server, evaluate(server)));
+        if (request.isAutomatic() && !isMasterReplaced) {
+            if (masterProbe.writable()) {
+                admitLastResorts();
+            } else {
+                keepStoppedReplicasExcluded();
+            }
+        }
+    }
+
+    /** Without another candidate, a failover would promote such a replica, and readiness must say so. */
+    private void admitLastResorts() {
+        if (!eligible().isEmpty()) {
+            return;
+        }
+        for (Candidate each : all()) {
+            if (each.blockers().stream().map(Blocker::kind).allMatch(ENDING_WITH_MASTER::contains)) {
+                lastResorts.add(each);
+                replicas.put(each.server(), new Candidate(each.server(), List.of(), each.condition()));
+            }
+        }
+    }
+
+    /** If readiness had no candidate while the master was alive, its death does not make one of a replica that is still stopped. */
+    private void keepStoppedReplicasExcluded() {
+        boolean hadNoCandidate = all().stream()
+                .allMatch(each -> observations.excluded().contains(each.server()) || each.standing() == Standing.DONOR);
+        for (HostPort server : hadNoCandidate ? eligible() : List.<HostPort>of()) {
+            if (!view.get(server).server().isReplicating()) {
+                Blocker stopped = new Blocker(Kind.REPLICATION_STOPPED, ServerClauses.NOT_REPLICATING);
+                replicas.put(server, new Candidate(server, List.of(stopped), Condition.REPLICATION_STOPPED));
+            }
+        }
     }
 
     /**
@@ -209,6 +247,11 @@ public final class Candidates {
     /** The replicas without a blocker. */
     public List<HostPort> eligible() {
         return matching(Candidate::isEligible);
+    }
+
+    /** For readiness, the replicas that are {@link #eligible} only because no other one is, each with the blockers that it would have. */
+    List<Candidate> lastResorts() {
+        return List.copyOf(lastResorts);
     }
 
     List<HostPort> donors() {

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.ha.model.Blocker;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -111,6 +112,36 @@ class CandidateScenarioTest extends Scenario {
         db2.kill();
         sim.applications.isIdle = false;
 
+        expectMaster(last);
+    }
+
+    @Test
+    void when_every_replica_is_stopped_then_readiness_is_blocked_and_no_failover_starts_until_one_runs() {
+        start(Setup.semiSync(MYSQL, 3));
+        db2.stopApplier();
+        last.stopApplier();
+        sim.run(3_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.REPLICATION_STOPPED);
+
+        db1.kill();
+
+        sim.expectAlways("no failover starts", 20_000, () -> !sim.cluster().isReparenting());
+        last.startApplier();
+        expectMaster(last);
+    }
+
+    @Test
+    void when_every_replica_lags_then_readiness_warns_and_the_failover_waits_for_an_applier() {
+        start(Setup.semiSync(MYSQL, 3));
+        db2.setApplierBlocked(true);
+        last.setApplierBlocked(true);
+        sim.run(15_000);
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("once it has applied its relay log"));
+
+        db1.kill();
+
+        expectNoPromotion(10_000);
+        last.setApplierBlocked(false);
         expectMaster(last);
     }
 

@@ -2,7 +2,9 @@ package io.heliograph.daemon.ha.sim;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +77,9 @@ final class Faults {
     private final List<Kind> deck = new ArrayList<>();
     private final List<Runnable> passing = new ArrayList<>();
     private final List<Runnable> lasting = new ArrayList<>();
+    /** The server that was drawn for each fault. */
+    private final Map<Runnable, SimServer> servers = new IdentityHashMap<>();
+
     private final List<byte[]> backups = new ArrayList<>();
     private boolean isNodeLost;
 
@@ -116,6 +121,7 @@ final class Faults {
                 undo.run();
             };
             (lasts ? lasting : passing).add(end);
+            servers.put(end, server);
             sim.after(millis, () -> {
                 if (passing.remove(end)) {
                     end.run();
@@ -127,6 +133,15 @@ final class Faults {
     /** Ends all faults but the lasting ones. */
     void endPassing() {
         end(passing);
+    }
+
+    /** Ends the lasting faults of one server, and starts it if a hook has powered it off. */
+    void endOn(SimServer server) {
+        List<Runnable> own = new ArrayList<>(lasting);
+        own.removeIf(fault -> servers.get(fault) != server);
+        lasting.removeAll(own);
+        end(own);
+        start(server);
     }
 
     void endAll() {

@@ -1,39 +1,52 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
+import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Checks the liveness properties. Each check advances the simulation.
  *
  * <dl>
- *   <dt>L1<dd>If readiness says {@code Ready(X)} and only the master fails, a candidate that it has listed accepts writes within
- *       the documented time, under any leader, unless a hook vetoes.
- *   <dt>L2<dd>A cluster without a writable master shows a blocker, and an operator who runs its command gets a writable master.
- *   <dt>L3<dd>After the faults end, every server converges to the settings of its role, and every deadline takes effect when it expires.
+ *   <dt>L1<dd>If readiness says <i>ready</i> and only the master fails, a candidate that it has listed accepts writes within the documented
+ *       time, under any leader, unless a hook vetoes. If it says <i>blocked</i>, and only the master fails, no automatic failover starts.
+ *   <dt>L2<dd>A cluster that has no writable master, or is not protected, shows the cause. An operator who runs its command, or repairs the
+ *       server that it names, ends that state.
+ *   <dt>L3<dd>When faults, pauses and maintenance have ended, the cluster becomes protected again without any command, and every server
+ *       has the settings of its role.
  * </dl>
  *
- * <h2>Exemptions beyond the design</h2>
+ * <h2>Exemptions, each only while the product shows its warning</h2>
  *
  * <ol>
- *   <li>L1 and L2 add the time of the hooks. L1 adds that of an election, and of the fallback of a new master without ACKs.
- *   <li>L1 and L2 add a longer failover delay, and L1 adds it again for a leader that has restarted. L1 also adds an ordinary semi-sync
- *       timeout, for which the first commit of a new master without replicas waits.
- *   <li>L1 adds the receive lag of a slow semi-sync replica, which delays every commit of the new master (seed 151).
- *   <li>L1 is not checked while a statement whose response was lost is still timing out: the leader cannot use that server meanwhile.
- *       Nor is it checked in the ten seconds that readiness needs to notice a blocked applier.
- *   <li>L1 accepts a blocker if readiness has warned that a semi-sync replica which cannot be promoted may get the last transaction.
- *   <li>L2 needs a command only while some server that may be promoted is healthy; otherwise the operator repairs the servers first. A
- *       command may lead to another one.
- *   <li>Before L3, the operator rebuilds the servers that have errant transactions, restarts appliers that stopped on an error, and ends
- *       maintenance that has not expired. The operator also repoints the servers where
- *       Heliograph does not promise to: without automatic failover, and after an abort, a restore, or a promotion by hand.
+ *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that the only candidates
+ *       must first apply their relay logs.
+ *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
+ *       need only be writable.
+ *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own settings.
+ *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See {@link
+ *       SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
+ * </ol>
+ *
+ * <h2>Times that the documentation names</h2>
+ *
+ * <ol>
+ *   <li>L1 and L2 add the time of the hooks, and a longer failover delay. L1 adds both again after an election.
+ *   <li>L1 adds the time until a new master without ACKs commits alone, or falls back by its own timeout, and the receive lag of a slow
+ *       semi-sync replica, which delays every commit.
+ *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that readiness needs to
+ *       notice a blocked applier.
+ *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one.
  * </ol>
  */
 final class Liveness {
@@ -122,8 +135,10 @@ final class Liveness {
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime) {
             sim.check(
-                    warns(ready, "cannot pass transactions on")
-                            && sim.status().command().endsWith("--force"),
+                    (warns(ready, "cannot pass transactions on")
+                                    && sim.status().command().endsWith("--force"))
+                            || (warns(ready, "once it has applied its relay log")
+                                    && sim.status().message().contains("is applying its relay log")),
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
         }
@@ -134,6 +149,32 @@ final class Liveness {
                 candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
+    }
+
+    /** Checks the second half of L1, if the leader says that it is blocked, and no deadline ends that meanwhile. */
+    void checkNoFailover(Runnable failMaster) {
+        long millis = FAILOVER_MILLIS + delayMillis();
+        if (!(sim.status().readiness() instanceof Readiness.Blocked blocked)
+                || !isServed()
+                || sim.cluster().isReparenting()
+                || endsARestrictionWithin(millis)) {
+            return;
+        }
+        sim.trace("L1: " + blocked);
+        failMaster.run();
+        sim.expectAlways("L1: no failover starts, because readiness said blocked", millis, () -> !sim.cluster()
+                .isReparenting());
+    }
+
+    /** By the wall clock of any node, because any can become the leader. */
+    private boolean endsARestrictionWithin(long millis) {
+        FailoverRestrictions restrictions = sim.cluster().restrictions();
+        LongSummaryStatistics clocks =
+                sim.nodes.stream().mapToLong(SimNode::wallMillis).summaryStatistics();
+        return Stream.concat(
+                        Stream.of(restrictions.cooldownUntil()),
+                        restrictions.pauses().stream().map(FailoverRestrictions.Pause::until))
+                .anyMatch(end -> end > clocks.getMin() - 2_000 && end < clocks.getMax() + millis);
     }
 
     private static boolean warns(Readiness.Ready ready, String text) {
@@ -158,6 +199,38 @@ final class Liveness {
                 repair.run();
             }
         }
+    }
+
+    /**
+     * Checks L2 for a semi-sync cluster that accepts writes.
+     *
+     * @param repair ends the faults of one server
+     */
+    void checkProtection(Consumer<SimServer> repair) {
+        BooleanSupplier isProtected = () ->
+                !sim.cluster().policy().isLossless() || sim.cluster().roles().isProtected();
+        for (int commands = 0; !sim.runUntil(isProtected, commands == 0 ? 0 : PATIENCE_MILLIS); commands++) {
+            sim.run(1_000); // the status follows the log
+            ClusterStatus status = sim.status();
+            if (isProtected.getAsBoolean()) {
+                return;
+            }
+            sim.check(!status.conditions().isEmpty(), "L2: the cluster is not protected, and all is said to be well");
+            sim.check(commands < MAX_COMMANDS, "L2: the operator cannot get the cluster protected: " + status);
+            namedServers(status).forEach(repair);
+            if (!sim.operator.follow(status)) {
+                sim.operator.repairServers();
+            }
+        }
+    }
+
+    /** The condition {@code committing-alone} asks for a replica to be repaired, without naming one. */
+    private List<SimServer> namedServers(ClusterStatus status) {
+        return sim.servers.all().stream()
+                .filter(server -> (server != sim.master() && status.has(Condition.COMMITTING_ALONE))
+                        || status.conditions().stream().anyMatch(each -> each.message()
+                                .contains(server.address().toString())))
+                .toList();
     }
 
     private boolean hasHealthyServer() {

@@ -115,8 +115,15 @@ final class RandomHistory {
             if (oneIn(2)) {
                 sim.operator.run("heliograph acknowledge orders");
             }
-            if (awaitSteadyState() && liveness.checkFailover(this::failMaster)) {
-                checkedFailovers++;
+            if (oneIn(2)) {
+                liveness.checkProtection(faults::endOn);
+            }
+            if (awaitSteadyState()) {
+                if (liveness.checkFailover(this::failMaster)) {
+                    checkedFailovers++;
+                } else {
+                    liveness.checkNoFailover(this::failMaster);
+                }
             }
             repair();
             liveness.checkConvergence();

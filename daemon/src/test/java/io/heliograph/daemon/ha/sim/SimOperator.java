@@ -367,14 +367,24 @@ final class SimOperator {
                         && server.address().equals(each.server()));
     }
 
+    /** A repair that the status does not ask for would hide a defect. */
+    private void checkIsShown(SimServer server) {
+        sim.check(
+                sim.status().conditions().stream()
+                        .anyMatch(each -> server.address().equals(each.server())),
+                "L3: " + server + " needs the operator, but has no condition: " + sim.status());
+    }
+
     private boolean repair(SimServer server, SimServer master) {
         boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
         if (server.hasMoreThan(master) || isShownToNeedPurged(server)) {
+            checkIsShown(server);
             sim.trace("the operator rebuilds " + server);
             sim.safety.onRebuild(server);
             server.rebuildFrom(master);
         } else if (server.hasApplierError()) {
+            checkIsShown(server);
             server.startApplier();
             return true;
         } else if (isTidying

@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
@@ -404,7 +405,11 @@ final class Monitor {
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         Verdict verdict = diagnose(progress, before, known, view);
         progress.set(Diagnosis.of(
-                cluster, verdict, view, progress.diagnosis, context.now().millis()));
+                cluster,
+                verdict,
+                ErrantTransactions.mark(cluster, view),
+                progress.diagnosis,
+                context.now().millis()));
         if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
             act(progress, before, known, round);
         }

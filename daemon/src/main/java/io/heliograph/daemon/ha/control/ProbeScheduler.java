@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
@@ -614,7 +615,10 @@ final class ProbeScheduler implements ClusterController.Probes {
                 || PromotionDetector.returned(context.state(), cluster, view).isPresent();
         boolean isDifferent = isUrgent
                 || verdict.condition() != Condition.NONE
-                || Candidates.forSwitchover(cluster, view, context.now().millis())
+                || Candidates.forSwitchover(
+                                cluster,
+                                ErrantTransactions.mark(cluster, view),
+                                context.now().millis())
                         .hasFaults()
                 || Membership.mustRemember(Membership.nextKnown(master, tracked.known, view), tracked.known);
         return new Difference(isDifferent, isUrgent, context.moment());

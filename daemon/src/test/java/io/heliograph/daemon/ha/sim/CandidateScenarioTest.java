@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Condition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -143,6 +144,18 @@ class CandidateScenarioTest extends Scenario {
         expectNoPromotion(10_000);
         last.setApplierBlocked(false);
         expectMaster(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_of_a_stable_cluster_gets_an_errant_transaction_then_it_has_a_condition(String version) {
+        start(Setup.semiSync(version, 3));
+        sim.applications.isIdle = true;
+        sim.run(120_000);
+
+        last.writeAsAdmin(transaction -> {});
+
+        sim.expect("the condition", 20_000, () -> sim.status().has(Condition.ERRANT_TRANSACTIONS));
     }
 
     @Test

@@ -121,6 +121,9 @@ final class Monitor {
         /** Whether a node sees a fault or an unpublished change, or no majority of the nodes has a login. */
         private boolean isDifferent;
 
+        /** See {@link Membership#hasLeavingMember}. */
+        private boolean hasLeavingMember;
+
         private boolean isCommitting;
 
         Progress(RegisteredCluster cluster) {
@@ -142,6 +145,7 @@ final class Monitor {
             // a replica can be off for months, but a master can be waiting for the nodes
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
+                    || hasLeavingMember
                     || condition == Condition.NO_MONITORING_QUORUM
                     || condition == Condition.MASTER_IN_MAINTENANCE
                     || condition.severity() == Severity.CRITICAL;
@@ -399,6 +403,7 @@ final class Monitor {
         Map<HostPort, ServerStatus> before = Membership.knownFromLog(cluster);
         Map<HostPort, ServerStatus> known =
                 Membership.nextKnown(cluster.master().address(), before, view);
+        progress.hasLeavingMember = Membership.hasLeavingMember(cluster.master().address(), known, view);
         // until an old master rejoins, another server may get its address
         cluster.roles().all(RoleState.Flag.REPLACED).stream()
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))

@@ -188,7 +188,7 @@ public record ServerHistory(
             boolean isAccepted = accepted != null && server.isSameRun(accepted);
             // compare only once per start: new transactions may reuse the sequence numbers of lost ones
             boolean isCompared = !probe.writable() || (entry.last != null && server.isSameRun(entry.last));
-            entry.isReplaced = !isAccepted && (isCompared ? entry.isReplaced : !server.continues(entry.written));
+            entry.isReplaced = !isAccepted && (isCompared ? entry.isReplaced : !hasKeptData(entry, server));
             if (probe.writable() && !entry.isReplaced) {
                 entry.written = server;
                 entry.aliveAt = at;
@@ -200,6 +200,13 @@ public record ServerHistory(
                     entry.isReplaced = false;
                 }
             }
+        }
+
+        /** Whether a server has what it last wrote and, if it has been a replica since, what it last received. */
+        private static boolean hasKeptData(Entry entry, ServerStatus server) {
+            boolean wasReplica =
+                    entry.receivedAt != null && (entry.aliveAt == null || entry.receivedAt.isAfter(entry.aliveAt));
+            return server.continues(entry.written) && (!wasReplica || server.continues(entry.received));
         }
 
         /** Records a change of the source or of writability. The first probe cannot tell when either began. */

@@ -133,6 +133,7 @@ public record Diagnosis(
             Candidates candidates = Candidates.forSwitchover(cluster, view, millis);
             for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
                 boolean isLate = view.get(server).state() == ProbeResult.State.NOT_PROBED
+                        && !view.isAlias(server)
                         && master.equals(before.master)
                         && !cluster.isInMaintenance(server, millis);
                 (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, millis))

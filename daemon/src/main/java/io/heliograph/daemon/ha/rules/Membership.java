@@ -113,6 +113,14 @@ public final class Membership {
         return new Membership(published, known, view).isDead;
     }
 
+    /** Whether a detached replica is still a member, and will cease to be one within a minute even if no server changes. */
+    public static boolean hasLeavingMember(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
+        Membership now = new Membership(published, known, view);
+        return now.isWritable
+                && now.anyOther(server ->
+                        known.containsKey(server) && !now.isBelowMaster(server) && now.detachedMillis(server) > 0);
+    }
+
     boolean anyOther(Predicate<HostPort> filter) {
         return !others(filter).isEmpty();
     }

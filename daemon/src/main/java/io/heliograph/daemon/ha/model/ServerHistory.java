@@ -195,7 +195,9 @@ public record ServerHistory(
             }
             if (isReceiving) {
                 entry.receivedAt = at;
-                if (isAccepted || server.continues(entry.received)) {
+                // a former master may have received nothing yet, so that any data would continue that
+                boolean isForeign = server.executed().isUnrelatedTo(entry.written.executed());
+                if (isAccepted || (server.continues(entry.received) && !isForeign)) {
                     entry.received = server;
                     entry.isReplaced = false;
                 }

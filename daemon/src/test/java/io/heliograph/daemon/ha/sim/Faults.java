@@ -130,6 +130,22 @@ final class Faults {
         }
     }
 
+    /** A replica restarts with the id of another server, as after copying an option file. In half of the cases, that lasts. */
+    void duplicateId() {
+        SimServer server = any(sim.servers.all());
+        SimServer twin =
+                any(sim.servers.all().stream().filter(each -> each != server).toList());
+        if (server != sim.master() && server.isRunning() && !twin.hasJustStarted()) {
+            int own = server.backUp().id();
+            sim.trace("FAULT: " + server + " restarts with the id of " + twin);
+            server.restartWithIdOf(twin);
+            (random.nextBoolean() ? lasting : passing).add(() -> {
+                sim.trace("END: " + server + " restarts with its own id");
+                server.restartWithId(own);
+            });
+        }
+    }
+
     /** Ends all faults but the lasting ones. */
     void endPassing() {
         end(passing);

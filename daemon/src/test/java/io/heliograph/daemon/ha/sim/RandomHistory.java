@@ -108,6 +108,9 @@ final class RandomHistory {
         sim.run(oneIn(8) ? 500 : 6_000);
         for (int episode = 0; episode < EPISODES; episode++) {
             faults.backUp();
+            if (sim.seed % 8 == 5) {
+                faults.duplicateId();
+            }
             injectFaults();
             faults.endPassing();
             sim.run(STEADY_MILLIS);

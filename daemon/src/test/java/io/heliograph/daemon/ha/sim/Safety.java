@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       no server that an operator has promoted by hand and that is not published yet.
  *   <dt>S4<dd>During a pause it starts nothing, but a replaced master is fenced when it returns. A server in maintenance is neither
  *       replaced nor promoted.
- *   <dt>S5<dd>No wrong master is published, regardless of what promoted it.
+ *   <dt>S5<dd>No wrong master is published, regardless of what promoted it. {@link Promotions} checks that for other tools.
  * </dl>
  *
  * <h2>Exemptions of the design</h2>
@@ -53,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A node counts as able to fence the master after {@link #SELF_FENCE_MILLIS} in which it has reached it without a fault, has known
  *       neither a pause nor a maintenance, and has not seen its self-fence undone.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
+ *   <li>If the operator promotes a server that has the id of another one, by hand or with {@code --force}, replicas may skip its writes.
+ *       The condition and the blocker of a duplicate id say so.
  * </ol>
  */
 final class Safety {
@@ -103,11 +105,17 @@ final class Safety {
     private @Nullable SimServer promotedByHandBefore;
     private long promotedByHandAt;
     private @Nullable SimServer withoutSemiSync;
+
+    /** The server that the operator has promoted last, by hand or with {@code --force}. */
+    private @Nullable SimServer forced;
     /** Whether the cluster is protected or, if it is strict, has been. */
     private boolean wasProtected;
 
     /** When the operator stopped replication on each server; no entry if a restart by the leader may have overlapped with that. */
     private final Map<SimServer, Long> stoppedByOperator = new HashMap<>();
+
+    /** Judges S5 for a cluster that other tools manage; null for any other. */
+    private @Nullable Promotions promotions;
 
     private long term;
     private int lostWrites;
@@ -144,6 +152,11 @@ final class Safety {
         }
         wasProtected = sim.cluster().roles().isProtected()
                 || (wasProtected && sim.cluster().policy().isStrict());
+        if (server == forced
+                && sim.servers.all().stream()
+                        .anyMatch(each -> each != server && each.id().equals(server.id()))) {
+            return;
+        }
         if (server == current()) {
             boolean isVisible = sim.nodes.stream().anyMatch(node -> node.reaches(server) && sim.log.isInQuorum(node));
             acks.add(new Ack(transaction, isVisible, isProtected));
@@ -327,6 +340,9 @@ final class Safety {
         if (next.waitsForAcks()) {
             withoutSemiSync = null;
         }
+        if (next != current()) {
+            forced = kind == Reparent.Kind.FORCED_FAILOVER ? next : null;
+        }
         promotedByHand = null;
         adopt(next);
     }
@@ -362,11 +378,17 @@ final class Safety {
 
     // ---- the operator
 
+    /** From now on, only other tools change the servers' roles. */
+    void onManagedByOtherTools(Promotions theirs) {
+        promotions = theirs;
+    }
+
     /** The operator has made a server writable. */
     void onWritableByHand(SimServer server) {
         if (server != sim.master()) {
             promotedByHandBefore = promotedByHand;
             promotedByHand = server;
+            forced = server;
             promotedByHandAt = sim.now();
             observableSince[server.index()] = sim.now();
         }
@@ -427,6 +449,8 @@ final class Safety {
                     next.equals(master)
                             || !(before.isInMaintenance(master, time) || before.isInMaintenance(next, time)),
                     "S4: " + next + " replaces " + master + ", although one of them is in maintenance");
+        } else if (command instanceof Command.SetDetectedMaster && promotions != null) {
+            promotions.onDetected();
         } else if (command instanceof Command.SetDetectedMaster) {
             if (sim.master() != current() && isRivalOfTheOperator(sim.master())) {
                 promotedByHand = null;

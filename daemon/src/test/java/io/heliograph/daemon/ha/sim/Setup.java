@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.Hook;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ final class Setup {
     final List<Integer> dataCentres = new ArrayList<>();
     final Set<Integer> noPromote = new TreeSet<>();
     final Set<Integer> delayed = new TreeSet<>();
+    final Set<Integer> unmonitored = new TreeSet<>();
     final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
     int requiredAcks;
     long maxDataLossMillis;
@@ -32,6 +34,9 @@ final class Setup {
 
     /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
     boolean hasDefaults;
+
+    /** Whether the master is published as {@link SimServers#VIRTUAL}, which is monitored as well. */
+    boolean hasVirtualAddress;
 
     boolean isSameDcOnly;
     boolean hasEvents;
@@ -96,6 +101,25 @@ final class Setup {
     Setup manual() {
         isAutomatic = false;
         return this;
+    }
+
+    Setup virtualAddress() {
+        hasVirtualAddress = true;
+        return this;
+    }
+
+    /** The server's own address is not among those of the cluster. */
+    Setup unmonitored(int server) {
+        unmonitored.add(server);
+        return this;
+    }
+
+    boolean isMonitored(SimServer server) {
+        return !unmonitored.contains(server.index() + 1);
+    }
+
+    Monitoring.Kind kind() {
+        return versions.contains(SimServer.POSTGRESQL) ? Monitoring.Kind.POSTGRESQL : Monitoring.Kind.MYSQL;
     }
 
     Setup version(int server, String version) {
@@ -171,7 +195,8 @@ final class Setup {
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", strict " + isStrict + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
                 + truncatesOnRestart + ", blank after " + blankAfter
-                + ", declared nodes " + hasDeclaredNodes
+                + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "
+                + unmonitored
                 + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
     }
 }

@@ -9,15 +9,17 @@ import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and {@code AdminSession}. As with TCP, a
@@ -32,7 +34,12 @@ final class SimConnections {
 
     private static final long LOST = -1;
 
-    private record Monitor(long run, long openedAt) {}
+    private record Monitor(SimServer server, long run, long openedAt) {
+
+        boolean isOpenTo(SimServer other) {
+            return server == other && other.isRunning() && run == other.run();
+        }
+    }
 
     /** The admin connection to one server. It serves one call at a time. */
     private static final class Admin {
@@ -47,7 +54,7 @@ final class SimConnections {
     private final Simulation sim;
     private final SimNode node;
     private final SimNode.Process process;
-    private final Monitor[] monitors = new Monitor[SimServers.MAX_SERVERS];
+    private final Map<HostPort, Monitor> monitors = new TreeMap<>(Comparator.comparing(HostPort::host));
     private final Map<SimServer, Admin> admins = new HashMap<>();
 
     SimConnections(Simulation sim, SimNode node, SimNode.Process process) {
@@ -62,8 +69,13 @@ final class SimConnections {
                 && (server.isRunning() || server.state() == SimServer.State.KILLED);
     }
 
+    private boolean responds(HostPort address) {
+        return !sim.servers.isDown(address) && responds(sim.servers.get(address));
+    }
+
     /** Sends a query, which the server answers with {@code read}. */
-    private <T> void query(SimServer server, long timeoutMillis, Supplier<Outcome<T>> read, Consumer<Outcome<T>> done) {
+    private <T> void query(HostPort address, long timeoutMillis, Supplier<Outcome<T>> read, Consumer<Outcome<T>> done) {
+        SimServer server = sim.servers.get(address);
         long start = sim.now();
         Runnable timeOut = () -> process.run(() -> done.accept(
                 process.hasStalledSince(start)
@@ -71,7 +83,7 @@ final class SimConnections {
                         : Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
         sim.await(
                 sim.latency(server),
-                () -> responds(server),
+                () -> !sim.servers.isDown(address) && responds(server),
                 start + timeoutMillis,
                 () -> {
                     Outcome<T> outcome = server.isRunning() ? read.get() : Outcome.refused();
@@ -86,48 +98,47 @@ final class SimConnections {
 
     // ---- monitoring
 
-    void probe(SimServer server, Duration maxAge, Consumer<Outcome<ServerStatus>> done) {
-        Monitor known = monitors[server.index()];
+    void probe(HostPort address, Duration maxAge, Consumer<Outcome<ServerStatus>> done) {
+        SimServer server = sim.servers.get(address);
+        Monitor known = monitors.get(address);
         boolean isOpen = known != null && sim.now() - known.openedAt() < maxAge.toMillis();
         long openedAt = isOpen ? known.openedAt() : sim.now();
+        Monitor[] used = new Monitor[1];
         query(
-                server,
+                address,
                 PROBE_TIMEOUT_MILLIS,
                 () -> {
-                    if (isOpen && known.run() != server.run()) {
+                    if (isOpen && !known.isOpenTo(server)) {
                         return Outcome.failed(Outcome.State.UNREACHABLE, "connection reset");
                     }
+                    used[0] = new Monitor(server, server.run(), openedAt);
                     return !isOpen && server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.probe());
                 },
                 (Outcome<ServerStatus> outcome) -> {
-                    monitors[server.index()] = outcome.result()
-                            .map(status -> new Monitor(Long.parseLong(status.run()), openedAt))
-                            .orElse(null);
+                    monitors.compute(address, (unused, old) -> outcome.result().isPresent() ? used[0] : null);
                     done.accept(outcome);
                 });
     }
 
-    void disconnect(SimServer server) {
-        monitors[server.index()] = null;
+    void disconnect(HostPort address) {
+        monitors.remove(address);
     }
 
-    /** The servers whose monitoring connection was reset since the last call. */
+    /** The addresses whose monitoring connection was reset since the last call. */
     List<HostPort> closedByServers() {
-        List<HostPort> closed = List.of();
-        for (SimServer server : sim.servers.all()) {
-            Monitor monitor = monitors[server.index()];
-            if (monitor != null && (!server.isRunning() || monitor.run() != server.run()) && responds(server)) {
-                disconnect(server);
-                closed = Stream.concat(closed.stream(), Stream.of(server.address()))
-                        .toList();
+        List<HostPort> closed = new ArrayList<>();
+        monitors.forEach((address, monitor) -> {
+            if (!monitor.isOpenTo(sim.servers.get(address)) && responds(address)) {
+                closed.add(address);
             }
-        }
+        });
+        closed.forEach(this::disconnect);
         return closed;
     }
 
     void readDisabledEvents(SimServer server, Consumer<Outcome<Set<String>>> done) {
         query(
-                server,
+                server.address(),
                 QUERY_TIMEOUT_MILLIS,
                 () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.disabledEvents()),
                 done);
@@ -135,7 +146,7 @@ final class SimConnections {
 
     void readMissingPrivileges(SimServer server, Consumer<Outcome<MissingPrivileges>> done) {
         query(
-                server,
+                server.address(),
                 QUERY_TIMEOUT_MILLIS,
                 () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.missingPrivileges()),
                 done);
@@ -148,7 +159,7 @@ final class SimConnections {
                     QUERY_TIMEOUT_MILLIS, () -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
         } else {
             query(
-                    server,
+                    server.address(),
                     QUERY_TIMEOUT_MILLIS,
                     () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.purged()),
                     done);
@@ -157,7 +168,7 @@ final class SimConnections {
 
     void testReplicationLogin(SimServer replica, Consumer<Outcome<String>> done) {
         query(
-                replica,
+                replica.address(),
                 QUERY_TIMEOUT_MILLIS,
                 () -> replica.isOutOfConnections()
                         ? tooManyConnections()
@@ -184,7 +195,7 @@ final class SimConnections {
         Admin admin = admins.computeIfAbsent(server, unused -> new Admin());
         enqueue(
                 admin,
-                end -> query(server, QUERY_TIMEOUT_MILLIS, () -> lockAndRead(server, admin), end),
+                end -> query(server.address(), QUERY_TIMEOUT_MILLIS, () -> lockAndRead(server, admin), end),
                 (Outcome<ServerStatus> read) -> {
                     admin.session = read.state() == Outcome.State.UNREACHABLE ? 0 : admin.session;
                     done.accept(read);

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.control.Effect;
@@ -166,7 +165,7 @@ final class SimNode {
         private final Controller controller = new Controller(
                 machine::state,
                 new Controller.Settings(
-                        sim.setup.nodeWithoutLogin == index ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
+                        sim.setup.nodeWithoutLogin == index ? Set.of() : Set.of(sim.setup.kind()),
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,
                         sim.setup.hooksOn(index),
@@ -328,7 +327,7 @@ final class SimNode {
             } else if (effect instanceof Effect.Release) {
                 connections.release();
             } else if (effect instanceof Effect.Disconnect disconnect) {
-                connections.disconnect(sim.servers.get(disconnect.server()));
+                connections.disconnect(disconnect.server());
             } else if (effect instanceof Effect.KillHook) {
                 sim.hooks.kill(this);
             } else if (!(effect instanceof Effect.Log || effect instanceof Effect.TransferLeadership)) {
@@ -338,7 +337,7 @@ final class SimNode {
 
         private void call(Call<?> call, Consumer<Object> done) {
             if (call instanceof Call.Probe probe) {
-                connections.probe(sim.servers.get(probe.server()), probe.maxConnectionAge(), done::accept);
+                connections.probe(probe.server(), probe.maxConnectionAge(), done::accept);
             } else if (call instanceof Call.ReadLocked read) {
                 connections.readLocked(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.Execute<?> execute) {

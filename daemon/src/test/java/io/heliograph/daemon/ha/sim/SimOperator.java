@@ -4,7 +4,6 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Outcome;
@@ -23,6 +22,7 @@ import io.heliograph.daemon.ha.rules.SetupCheck;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -78,13 +78,19 @@ final class SimOperator {
         Setup setup = sim.setup;
         Map<HostPort, String> dataCentres = new HashMap<>();
         sim.servers.all().forEach(each -> dataCentres.put(each.address(), "dc" + setup.dataCentres.get(each.index())));
+        List<HostPort> monitored = new ArrayList<>(addresses(server -> !setup.unmonitored.contains(server)));
+        dataCentres.keySet().retainAll(monitored);
+        if (setup.hasVirtualAddress) {
+            monitored.add(0, SimServers.VIRTUAL);
+        }
+        HostPort master = monitored.get(0);
         ClusterSettings settings = new ClusterSettings(
-                Monitoring.Kind.MYSQL,
-                addresses(server -> true),
+                setup.kind(),
+                monitored,
                 setup.isAutomatic ? automatic() : FailoverPolicy.manual(addresses(setup.noPromote::contains)),
                 new Placement(dataCentres, List.of(), setup.isSameDcOnly));
-        sim.log.commit(null, new Command.AddCluster(setMaster(sim.db(1).address())));
-        sim.log.commit(null, new Command.ConfigureCluster(ALIAS, sim.db(1).address(), null, settings));
+        sim.log.commit(null, new Command.AddCluster(setMaster(master)));
+        sim.log.commit(null, new Command.ConfigureCluster(ALIAS, master, null, settings));
     }
 
     private List<HostPort> addresses(Predicate<Integer> number) {

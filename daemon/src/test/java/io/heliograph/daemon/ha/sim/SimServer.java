@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
  * {@link SimExecution} composes Heliograph's operations from them.
  *
+ * <p>It also stands for a PostgreSQL server, which Heliograph only probes. Each transaction then counts as one byte of WAL.
+ *
  * <p>Not modelled: SQL text, denied statements, replication filters, several MariaDB domains, and partial transactions.
+ * Replicas with the same id do not close each other's connections.
  */
 public final class SimServer {
 
@@ -33,18 +36,35 @@ public final class SimServer {
     public static final String MYSQL = "8.0.33";
     public static final String NEWER_MARIADB = "11.4.5-MariaDB";
     public static final String NEWER_MYSQL = "8.4.2";
+    static final String POSTGRESQL = "PostgreSQL 16";
 
     /** A probe reports blocked writes once the master's position has not changed for this long. */
     private static final long BLOCKED_WRITES_MILLIS = 5_000;
 
+    private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
 
     /**
      * @param id unique in the cluster, unlike a GTID, which MariaDB reuses after it has truncated its binary log
-     * @param origin the index of the server that committed it first
+     * @param origin the id of the server that committed it first
      * @param number the sequence number of its GTID
      */
     public record Transaction(int id, int origin, long number, long time) {}
+
+    /**
+     * The contents of a data directory, without the settings of replication.
+     *
+     * @param id stands for {@code server_uuid} or {@code server_id}
+     * @param starts the number of MariaDB's last binary log
+     * @param systemId PostgreSQL's, which all servers of a cluster share
+     */
+    record Backup(List<Transaction> binlog, int id, int starts, int timeline, int systemId) {
+
+        /** As a logical backup on a new installation, which numbers its binary logs from 1. */
+        Backup reinstalled(int newId) {
+            return new Backup(binlog, newId, 0, timeline, systemId);
+        }
+    }
 
     /** How the server appears on the network. */
     public enum State {
@@ -89,17 +109,18 @@ public final class SimServer {
     private final HostPort address;
     private final String version;
     private final boolean isMariaDb;
+    private final boolean isPostgres;
 
     // on disk
     private final List<Transaction> binlog = new ArrayList<>();
     private final BitSet data = new BitSet();
-    private final long[] logged = new long[SimServers.MAX_SERVERS];
-    private final long[] committed = new long[SimServers.MAX_SERVERS];
-    private final long[] purged = new long[SimServers.MAX_SERVERS];
+    private final long[] logged = new long[SimServers.MAX_IDS];
+    private final long[] committed = new long[SimServers.MAX_IDS];
+    private final long[] purged = new long[SimServers.MAX_IDS];
     private long purgedAt;
     private boolean acceptsReplicationLogin = true;
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
-    private final long[] retrieved = new long[SimServers.MAX_SERVERS];
+    private final long[] retrieved = new long[SimServers.MAX_IDS];
     private final Map<String, EventState> events = new TreeMap<>();
     private @Nullable Transaction lastApplied;
     private @Nullable Transaction lastReceived;
@@ -110,12 +131,17 @@ public final class SimServer {
 
     private long delayMillis;
     private int starts = 1;
-    /** The index of the server whose {@code server_id} it has. */
+    /** Stands for its {@code server_id} and {@code server_uuid}; at first its index. */
     private int idIndex;
+
+    private int timeline = 1;
+    private int systemId;
+    private boolean hasGtids = true;
+    private String outsideSourceId = "";
 
     // the process
     private State state = State.RUNNING;
-    private long run = 1_700_000_000;
+    private long run = FIRST_RUN;
     private boolean isWritable;
     private boolean isReadOnlyPending;
     private long lockOwner;
@@ -176,6 +202,7 @@ public final class SimServer {
         this.address = address;
         this.version = version;
         this.isMariaDb = version.contains("MariaDB");
+        this.isPostgres = version.equals(POSTGRESQL);
     }
 
     public HostPort address() {
@@ -190,6 +217,10 @@ public final class SimServer {
         return isMariaDb;
     }
 
+    boolean isPostgres() {
+        return isPostgres;
+    }
+
     public State state() {
         return state;
     }
@@ -201,6 +232,11 @@ public final class SimServer {
     /** Changes with every restart. */
     long run() {
         return run;
+    }
+
+    /** Whether a server that started now could report the same start time. */
+    boolean hasJustStarted() {
+        return run >= FIRST_RUN + servers.now() / 1000;
     }
 
     @Override
@@ -230,8 +266,8 @@ public final class SimServer {
         if (!isRunning() || isDiskFull()) {
             return false;
         }
-        long last = isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[index];
-        Transaction transaction = new Transaction(servers.nextTransactionId(), index, last + 1, servers.now());
+        long last = isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[idIndex];
+        Transaction transaction = new Transaction(servers.nextTransactionId(), idIndex, last + 1, servers.now());
         log(transaction);
         waiting.add(new Commit(transaction, client));
         completeCommits();
@@ -269,7 +305,7 @@ public final class SimServer {
     }
 
     private void complete(Commit commit) {
-        committed[index] = commit.transaction.number();
+        committed[idIndex] = commit.transaction.number();
         lastCommitTime = servers.now();
         if (commit.client != null) {
             commit.client.accept(commit.transaction);
@@ -343,6 +379,7 @@ public final class SimServer {
         }
         if (receiver == Receiver.CONNECTED) {
             lastHeard = now;
+            timeline = from.timeline;
             readBinlog(from);
         }
     }
@@ -382,12 +419,17 @@ public final class SimServer {
             failReceiver("Got fatal error 1236 from master: the transactions are purged");
             return;
         }
+        if (isPostgres && (systemId != from.systemId || timeline > from.timeline || hasMoreThan(from))) {
+            failToConnect("the standby is not on the timeline of its primary");
+            return;
+        }
         sourceId = from.id();
-        Transaction last = lastReceived;
-        if (isMariaDb && last != null && from.logged[last.origin()] < last.number()) {
-            // MySQL replicates regardless, and stays different
-            receiver = Receiver.STOPPED;
-            receiverError = "Got fatal error 1236 from master: the slave has diverged";
+        if (!isPostgres && idIndex == from.idIndex) {
+            failReceiver("Fatal error 1593: master and slave have equal server ids");
+            return;
+        }
+        if (hasDivergedFrom(from)) {
+            failReceiver("Got fatal error 1236 from master: the slave has diverged");
             return;
         }
         receiver = Receiver.CONNECTED;
@@ -438,6 +480,14 @@ public final class SimServer {
 
     boolean acceptsReplicationLogin() {
         return acceptsReplicationLogin;
+    }
+
+    /** MySQL compares only the source's own transactions. With other errant ones it replicates, and stays different. */
+    private boolean hasDivergedFrom(SimServer from) {
+        Transaction last = lastReceived;
+        return isMariaDb
+                ? last != null && from.logged[last.origin()] < last.number()
+                : from.logged[from.idIndex] < logged[from.idIndex];
     }
 
     private void readBinlog(SimServer from) {
@@ -553,13 +603,32 @@ public final class SimServer {
 
     /** Replaces its data by a copy of the other server's, and restarts it as a server without a source. */
     void rebuildFrom(SimServer other) {
+        copyFrom(other);
+        purgeBinaryLogs();
+    }
+
+    /** As {@link #rebuildFrom}, but the copy includes the binary logs. */
+    void copyFrom(SimServer other) {
+        restore(new Backup(other.backUp().binlog(), idIndex, starts, other.timeline, other.systemId));
+    }
+
+    Backup backUp() {
+        return new Backup(List.copyOf(binlog), idIndex, starts, timeline, systemId);
+    }
+
+    /** Replaces its data directory, and restarts it as a server without a source. */
+    void restore(Backup backup) {
         kill();
+        idIndex = backup.id();
+        starts = backup.starts();
+        timeline = backup.timeline();
+        systemId = backup.systemId();
         waiting.clear();
         binlog.clear();
         data.clear();
         Arrays.fill(logged, 0);
-        other.binlog.forEach(this::log);
-        purgeBinaryLogs();
+        Arrays.fill(purged, 0);
+        backup.binlog().forEach(this::log);
         System.arraycopy(logged, 0, committed, 0, logged.length);
         lastApplied = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
         source = null;
@@ -835,15 +904,15 @@ public final class SimServer {
                 binlog.remove(commit.transaction);
                 data.clear(commit.transaction.id());
             }
-            logged[index] = committed[index];
+            logged[idIndex] = committed[idIndex];
         }
-        committed[index] = logged[index];
+        committed[idIndex] = logged[idIndex];
         waiting.clear();
         if (isMariaDb || !keepsRelayLog) {
             discardRelayLog();
         }
         state = State.RUNNING;
-        run = Math.max(run + 1, 1_700_000_000 + servers.now() / 1000);
+        run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
         isOutOfConnections = false;
         isApplierBlocked = false;
@@ -859,10 +928,43 @@ public final class SimServer {
         startReplication();
     }
 
-    /** Restarts it with the other server's id, as after copying an option file. Its own transactions are not modelled. */
+    /** Restarts it with the other server's id, as after copying an option file. */
     void restartWithIdOf(SimServer other) {
-        idIndex = other.idIndex;
+        restartWithId(other.idIndex);
+    }
+
+    /** @param id as in {@link Backup} */
+    void restartWithId(int id) {
         restart(true);
+        idIndex = id;
+    }
+
+    /** All servers start in the same second, unless this is called before the first probe. */
+    void setStartedEarlier(int seconds) {
+        run -= seconds;
+    }
+
+    /** PostgreSQL does so when a standby is promoted, and at the end of a point-in-time recovery. */
+    void beginTimeline() {
+        timeline++;
+    }
+
+    /** MySQL's {@code reset master}: it keeps its data, and forgets its GTIDs. */
+    void resetGtids() {
+        binlog.clear();
+        Arrays.fill(logged, 0);
+        Arrays.fill(committed, 0);
+        servers.all().stream().filter(each -> each.source == this).forEach(SimServer::reconnect);
+    }
+
+    /** MySQL's {@code gtid_mode = OFF}. Changes only the status: replication works as before. */
+    void disableGtids() {
+        hasGtids = false;
+    }
+
+    /** Adds a running channel from a server of another cluster, which sends nothing; an empty id removes it. */
+    void setOutsideSource(String id) {
+        outsideSourceId = id;
     }
 
     /** MariaDB's {@code init_rpl_role = SLAVE}: a restart removes the transactions that were waiting for an ACK. */
@@ -975,6 +1077,13 @@ public final class SimServer {
         for (SimServer each : servers.all()) {
             replicas += each.isConnectedTo(this) ? 1 : 0;
         }
+        if (isPostgres) {
+            return postgresStatus(replicas);
+        }
+        List<ServerStatus.Source> sources = new ArrayList<>(source == null ? List.of() : List.of(describe(source)));
+        if (!outsideSourceId.isEmpty()) {
+            sources.add(ServerStatus.Source.of(outsideSourceId, "outside", 3306, true));
+        }
         return new ServerStatus(
                         id(),
                         Long.toString(run),
@@ -984,9 +1093,9 @@ public final class SimServer {
                         isMariaDb ? gtids(currentPosition()) : gtids(committed),
                         isMariaDb ? gtids(logged) : GtidSet.NONE,
                         source == null || receiver == Receiver.CONNECTING ? "" : "binlog." + sourcePosition,
-                        replicas,
+                        isMariaDb ? replicas : -1,
                         isWritable,
-                        source == null ? List.of() : List.of(describe(source)),
+                        sources,
                         List.of(),
                         promotionBlockers,
                         List.of(),
@@ -995,10 +1104,34 @@ public final class SimServer {
                 .withFailoverWarnings();
     }
 
+    /** A standby names its primary only while it streams. Start times have microseconds, and so differ between servers. */
+    private ServerStatus postgresStatus(int replicas) {
+        SimServer from = receiver == Receiver.CONNECTED ? source : null;
+        ServerStatus.Source stream = from == null
+                ? ServerStatus.Source.of("", "", 0, false)
+                : ServerStatus.Source.of("", from.address.host(), from.address.port(), true);
+        return new ServerStatus(
+                id(),
+                run + "." + index,
+                0,
+                timeline,
+                GtidSet.upTo(Map.of(id(), 1L + binlog.size() + relayLog.size())),
+                GtidSet.NONE,
+                from == null ? "" : Integer.toString(sourcePosition),
+                replicas,
+                isWritable,
+                isWritable ? List.of() : List.of(stream),
+                List.of(),
+                List.of(),
+                List.of(),
+                null,
+                Map.of());
+    }
+
     /** MariaDB's {@code gtid_current_pos}: the last replicated GTID, unless the server has written a later one itself. */
     private @Nullable Transaction currentPosition() {
         Transaction last = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
-        return last != null && last.origin() == index && (lastApplied == null || last.number() > lastApplied.number())
+        return last != null && last.origin() == idIndex && (lastApplied == null || last.number() > lastApplied.number())
                 ? last
                 : lastApplied;
     }
@@ -1020,7 +1153,11 @@ public final class SimServer {
                 isConnected ? applierError : receiverError);
     }
 
-    private String id() {
+    /** As in its status. */
+    String id() {
+        if (isPostgres) {
+            return "system" + systemId;
+        }
         return isMariaDb ? Integer.toString(idIndex + 1) : origin(idIndex);
     }
 
@@ -1035,7 +1172,7 @@ public final class SimServer {
     private GtidSet gtids(long[] last) {
         Map<String, Long> origins = new HashMap<>();
         for (int server = 0; server < last.length; server++) {
-            if (last[server] > 0) {
+            if (last[server] > 0 && hasGtids) {
                 origins.put(origin(server), last[server]);
             }
         }
@@ -1080,7 +1217,7 @@ public final class SimServer {
             if (isMariaDb) {
                 settings.put(ServerStatus.HEARTBEAT_PERIOD, heartbeatSeconds + ".000");
             } else {
-                settings.put("gtid_mode", "ON");
+                settings.put("gtid_mode", hasGtids ? "ON" : "OFF");
                 settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));
             }
         }

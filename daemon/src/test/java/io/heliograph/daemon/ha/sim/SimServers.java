@@ -25,6 +25,12 @@ public final class SimServers {
 
     static final int MAX_SERVERS = 8;
 
+    /** A server that is reinstalled gets a new id. */
+    static final int MAX_IDS = 48;
+
+    /** A virtual IP address or a load balancer. It leads to the first server, until it is reassigned. */
+    static final HostPort VIRTUAL = new HostPort("virtual", 3306);
+
     /** The semi-sync timeout that the documentation asks for. */
     public static final long DAY_MILLIS = 86_400_000;
 
@@ -34,6 +40,9 @@ public final class SimServers {
     private BiPredicate<SimServer, SimServer> network = (one, other) -> true;
     private long now;
     private int transactions;
+    private int ids = MAX_SERVERS;
+    private int virtualIndex;
+    private boolean isVirtualDown;
 
     /** Adds an empty, read-only server without a source. */
     public SimServer add(HostPort address, String version) {
@@ -104,7 +113,11 @@ public final class SimServers {
         return all;
     }
 
+    /** The server that an address leads to. */
     public SimServer get(HostPort address) {
+        if (address.equals(VIRTUAL)) {
+            return all.get(virtualIndex);
+        }
         for (SimServer each : all) {
             if (each.address().equals(address)) {
                 return each;
@@ -120,6 +133,25 @@ public final class SimServers {
 
     boolean isConnected(SimServer replica, SimServer source) {
         return network.test(replica, source);
+    }
+
+    void reassignVirtualAddress(SimServer server) {
+        virtualIndex = server.index();
+        isVirtualDown = false;
+    }
+
+    void setVirtualAddressDown(boolean isDown) {
+        isVirtualDown = isDown;
+    }
+
+    /** Whether the address drops all packets, whatever the state of its server. */
+    boolean isDown(HostPort address) {
+        return isVirtualDown && address.equals(VIRTUAL);
+    }
+
+    /** An id that no server has had. */
+    int nextId() {
+        return ids++;
     }
 
     int nextTransactionId() {

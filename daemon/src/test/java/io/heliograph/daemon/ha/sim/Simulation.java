@@ -199,7 +199,7 @@ final class Simulation {
         at(now() + millis, action);
     }
 
-    private void every(long millis, Runnable action) {
+    void every(long millis, Runnable action) {
         after(millis, () -> {
             action.run();
             every(millis, action);

@@ -89,7 +89,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract boolean keepsKilledCommits();
 
     /**
-     * Whether a replica could resume from a source, as far as that source's binary log goes back.
+     * Whether a replica has applied everything that a source has purged.
      *
      * @param purged the transactions that the source has executed, but no longer has in its binary log
      */

@@ -106,10 +106,11 @@ public final class DeliveryCheck {
 
     /**
      * Whether a data centre may have missed this log entry: no call of {@link #problems} since has found its node, or another writer of its
-     * stores, at work. False if no earlier call has either.
+     * stores, at work. False if no earlier call has either, or the node has only its internal store.
      */
     public boolean mayHaveMissed(String node, long index) {
-        return receivedUpTo.getOrDefault(node, Long.MAX_VALUE) < index;
+        return !storesByNode.getOrDefault(node, Set.of()).isEmpty()
+                && receivedUpTo.getOrDefault(node, Long.MAX_VALUE) < index;
     }
 
     /** Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer is enough. */

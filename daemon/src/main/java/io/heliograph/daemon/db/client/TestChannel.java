@@ -25,6 +25,9 @@ final class TestChannel {
     private static final Set<String> CONNECTION_ERRORS =
             Set.of("0", "1040", "1053", "2002", "2003", "2005", "2006", "2013");
 
+    /** Enough for the failing tests of two other nodes. */
+    private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(8);
+
     private static final String NAME = DatabaseProbe.TEST_CHANNEL;
     private static final String LOCK = AdminSession.LOCK + " rehearsal";
 
@@ -40,7 +43,7 @@ final class TestChannel {
      */
     ReplicationTest test(HostPort source, SourceTls replicaTls, @Nullable ReplicationLogin login)
             throws ServerError, IOException {
-        admin.run("select get_lock('" + LOCK + "', 5) as done");
+        awaitTurn();
         try {
             drop();
             SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
@@ -66,6 +69,18 @@ final class TestChannel {
         } finally {
             drop();
             admin.run("select release_lock('" + LOCK + "') as done");
+        }
+    }
+
+    /** Every node's test uses the same channel. */
+    private void awaitTurn() throws ServerError, IOException {
+        String lock = "select get_lock('" + LOCK + "', " + LOCK_TIMEOUT.toSeconds() + ") as done";
+        if (!"1"
+                .equals(admin.session()
+                        .run(lock, LOCK_TIMEOUT.plus(AdminSession.TIMEOUT))
+                        .get(0)
+                        .get("done"))) {
+            throw new ServerError("another node is testing replication on " + admin.address() + "; try again");
         }
     }
 

@@ -119,7 +119,7 @@ final class ClusterController {
         /** See {@link Candidates.Observations#excluded}. */
         private Set<HostPort> excluded = Set.of();
 
-        /** The servers that were not replicating in their last probe. */
+        /** The replicas that were not replicating in their last probe. */
         private final Set<HostPort> stopped = new HashSet<>();
 
         /** See {@link Candidates.Observations#replicationLoginProblem}. */
@@ -643,13 +643,23 @@ final class ClusterController {
     }
 
     private Candidates.Observations observations(RegisteredCluster cluster) {
-        return new Candidates.Observations(
-                missingPrivileges, tenure(cluster).excluded, tenure(cluster).replicationLoginProblem);
+        Tenure current = tenure(cluster);
+        Set<HostPort> excluded = new HashSet<>(current.excluded);
+        Sample<List<Report>> round = current.lastRound;
+        if (current.lastWritable == null && round != null) {
+            // this node has started since the master died
+            round.value().stream()
+                    .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
+                    .forEach(peer -> excluded.addAll(peer.excluded()));
+        }
+        return new Candidates.Observations(missingPrivileges, excluded, current.replicationLoginProblem);
     }
 
     private void observeForExclusion(RegisteredCluster cluster, HostPort server, ServerStatus status) {
         Tenure current = tenure(cluster);
-        if (server.equals(current.master) || !status.isReplicating()) {
+        if (server.equals(current.master)) {
+            rememberExcluded(cluster, server);
+        } else if (!status.isReplicating()) {
             current.stopped.add(server);
             rememberExcluded(cluster, server);
         } else if (current.stopped.remove(server) && !cluster.isDemoting()) {
@@ -704,7 +714,8 @@ final class ClusterController {
         ProbeResult master = probes.report(alias).get(current.master);
         return current.evidence.asOf(
                 context.moment(),
-                master == null ? ServerHistory.NEVER : master.history().sentMillis());
+                master == null ? ServerHistory.NEVER : master.history().sentMillis(),
+                current.excluded);
     }
 
     private void refreshEvents(RegisteredCluster cluster) {

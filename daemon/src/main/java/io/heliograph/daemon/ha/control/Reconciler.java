@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -177,6 +178,10 @@ final class Reconciler {
         }
     }
 
+    private static Stream<HostPort> newlyFlagged(RoleState before, RoleState next, Flag flag) {
+        return next.all(flag).stream().filter(server -> !before.has(server, flag));
+    }
+
     private void logChanges(RegisteredCluster cluster, RoleState next) {
         RoleState before = cluster.roles();
         HostPort master = cluster.master().address();
@@ -185,18 +190,17 @@ final class Reconciler {
                     Level.INFO,
                     "Semi-sync set of " + alias + " changed: " + before.members() + " -> " + next.members());
         }
-        next.all(Flag.ERRANT).stream()
-                .filter(server -> !before.has(server, Flag.ERRANT))
+        newlyFlagged(before, next, Flag.ERRANT)
                 .forEach(server -> context.log(
                         Level.WARN,
                         "Rejoin of " + server + " in " + alias + " failed: it has transactions that " + master
                                 + " lacks"));
-        next.all(Flag.NEEDS_PURGED).stream()
-                .filter(server -> !before.has(server, Flag.NEEDS_PURGED))
+        newlyFlagged(before, next, Flag.NEEDS_PURGED)
                 .forEach(server -> context.log(
                         Level.WARN,
                         "Repointing of " + server + " in " + alias + " postponed: it needs transactions that " + master
                                 + " has purged"));
+
         if (before.protection() != next.protection()) {
             context.log(
                     next.isProtected() ? Level.INFO : Level.WARN,

@@ -37,6 +37,10 @@ public final class ConditionText {
                 + " can truncate them after a crash): " + advice;
     }
 
+    public static String onlyTheApplier(String fault) {
+        return fault + ". Repair only its applier, and leave its source as it is";
+    }
+
     public static String needsPurged(HostPort replica, HostPort master, String advice) {
         return replica + " needs transactions that " + master + " has purged from its binary log: " + advice;
     }

@@ -56,6 +56,11 @@ public final class TimelineText {
         return "promoting " + candidate + " would exceed the maximum data loss";
     }
 
+    public static String donorsLogUnknown(HostPort candidate, HostPort donor) {
+        return candidate + " needs transactions of " + donor
+                + ", whose binary logs have not been listed; that needs the privilege BINLOG MONITOR on MariaDB";
+    }
+
     public static String donorHasPurged(HostPort candidate, HostPort donor) {
         return candidate + " needs transactions that " + donor + " has purged from its binary log";
     }
@@ -107,7 +112,7 @@ public final class TimelineText {
     }
 
     public static String repointedAfterPurged(HostPort master) {
-        return "repointed after applying the transactions that " + master + " has purged";
+        return "not repointed yet, and must first apply transactions that " + master + " has purged";
     }
 
     /** @param pending what the nodes had not fenced when the time was up; empty for nothing */

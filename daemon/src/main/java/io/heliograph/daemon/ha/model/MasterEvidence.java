@@ -13,13 +13,15 @@ import java.util.Set;
  * @param silentMillis when the first probe after that sign of life was sent
  * @param downBefore replicas that were already unreachable while the master still responded
  * @param selfFencing as of that sign of life
+ * @param excluded the replicas that its readiness excluded then; a node that has restarted since does not know them
  */
 public record MasterEvidence(
         List<Position> positions,
         long aliveMillis,
         long silentMillis,
         List<HostPort> downBefore,
-        SelfFencing selfFencing) {
+        SelfFencing selfFencing,
+        List<HostPort> excluded) {
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
@@ -45,6 +47,7 @@ public record MasterEvidence(
                 aliveMillis + millis,
                 silentMillis + millis,
                 downBefore,
-                selfFencing);
+                selfFencing,
+                excluded);
     }
 }

@@ -466,6 +466,8 @@ public record Assessment(
         List<HostPort> remaining = replicas()
                 .filter(server -> !server.equals(candidate)
                         && at(server).server().isReplicating()
+                        // it may have stopped receiving, as with a full disk
+                        && at(server).server().lagSeconds() <= Candidates.MAX_LAG_SECONDS
                         && observations.replicationLoginProblem().isEmpty())
                 .toList();
         if (isAsynchronous()) {

@@ -48,7 +48,7 @@ public final class Candidates {
             Kind.DUPLICATE_SERVER_ID);
 
     /** The blockers that only a comparison with a live master shows. */
-    private static final Set<Kind> ENDING_WITH_MASTER =
+    private static final Set<Kind> ONLY_WHILE_MASTER_LIVES =
             EnumSet.of(Kind.REPLICA_LAGGING, Kind.SUSPECTED_ERRANT_TRANSACTIONS);
 
     /** What a replica may do in a reparent. */
@@ -183,7 +183,7 @@ public final class Candidates {
             return;
         }
         for (Candidate each : all()) {
-            if (each.blockers().stream().map(Blocker::kind).allMatch(ENDING_WITH_MASTER::contains)) {
+            if (each.blockers().stream().map(Blocker::kind).allMatch(ONLY_WHILE_MASTER_LIVES::contains)) {
                 lastResorts.add(each);
                 replicas.put(each.server(), new Candidate(each.server(), List.of(), each.condition()));
             }
@@ -549,7 +549,9 @@ public final class Candidates {
         return suspected.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Fault(
-                        Kind.SUSPECTED_ERRANT_TRANSACTIONS, ServerClauses.suspectedErrant(suspected), Condition.NONE));
+                        Kind.SUSPECTED_ERRANT_TRANSACTIONS,
+                        ServerClauses.suspectedErrant(suspected),
+                        Condition.ERRANT_TRANSACTIONS));
     }
 
     /** Whether {@code --same-dc-only} keeps an automatic failover from promoting this server. */

@@ -75,13 +75,12 @@ public record Conditions(
         List<ActiveCondition> all = new ArrayList<>();
         List<HostPort> postponed = cluster.roles().all(RoleState.Flag.NEEDS_PURGED);
         postponed.forEach(server -> all.add(needsPurged(server)));
-        if (isCurrent()) {
+        if (isDiagnosisCurrent()) {
             diagnosis.ofReplicas().stream()
-                    // repairing its replication would discard its relay log
-                    .filter(fault -> fault.kind() != Condition.REPLICATION_STOPPED
-                            || postponed.stream().noneMatch(server -> server.equals(fault.server())))
+                    .map(fault -> withoutHarmfulAdvice(fault, postponed))
                     .forEach(all::add);
         }
+
         // a second writable server is no consequence of the replicas' faults, and harms more than they do
         ofReparent()
                 .or(this::ofMaster)
@@ -104,6 +103,14 @@ public record Conditions(
             cluster.roles().all(RoleState.Flag.STARTS_WITH_ACKS).forEach(server -> all.add(acksAtStartup(server)));
         }
         return all;
+    }
+
+    /** Repairing the replication of such a replica by repointing it would discard its relay log. */
+    private static ActiveCondition withoutHarmfulAdvice(ActiveCondition fault, List<HostPort> postponed) {
+        return fault.kind() == Condition.REPLICATION_STOPPED
+                        && postponed.stream().anyMatch(server -> server.equals(fault.server()))
+                ? new ActiveCondition(fault.kind(), fault.server(), ConditionText.onlyTheApplier(fault.message()), "")
+                : fault;
     }
 
     // ---- the master
@@ -149,7 +156,7 @@ public record Conditions(
         String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
                 ? ConditionText.startsAfter(DataLoss.seconds(delay))
                 : ConditionText.IS_STARTING;
-        String reaction = isCurrent() && readiness instanceof Readiness.Ready ready
+        String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
                 ? ConditionText.automaticFailoverTo(ready.candidate(), start)
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
@@ -159,7 +166,7 @@ public record Conditions(
     private Optional<Blocker> blockerOfMaster() {
         return switch (diagnosis.verdict().condition()) {
             case DEAD_MASTER -> blockers().stream()
-                    .filter(blocker -> isCurrent())
+                    .filter(blocker -> isDiagnosisCurrent())
                     .findFirst();
                 // making it writable by hand would leave semi-sync off
             case MASTER_READ_ONLY -> blockers().stream()
@@ -231,7 +238,7 @@ public record Conditions(
     }
 
     /** After a publication, the diagnosis is about the previous master until the next round. */
-    private boolean isCurrent() {
+    private boolean isDiagnosisCurrent() {
         return master().equals(diagnosis.master());
     }
 

@@ -129,8 +129,9 @@ public final class Evidence {
 
     /**
      * @param sentMillis when a replica last received from the master although this node could not reach it; see {@link ServerHistory}
+     * @param excluded see {@link MasterEvidence#excluded}
      */
-    public MasterEvidence asOf(Moment now, long sentMillis) {
+    public MasterEvidence asOf(Moment now, long sentMillis, Collection<HostPort> excluded) {
         Moment lastAlive = alive;
         return new MasterEvidence(
                 positions.stream()
@@ -148,7 +149,8 @@ public final class Evidence {
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
                         .map(Map.Entry::getKey)
                         .toList(),
-                selfFencing);
+                selfFencing,
+                List.copyOf(excluded));
     }
 
     /** Whether, in its last probe, the master's commits did not wait for enough ACKs, or a server outside the set could send them. */

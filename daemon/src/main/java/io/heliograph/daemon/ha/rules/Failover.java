@@ -274,7 +274,9 @@ final class Failover {
                             : TimelineText.NO_REACHABLE_CANDIDATE,
                     forceAnyReplica())));
         }
-        HostPort donor = donor().orElse(null);
+        HostPort donor = completeDonors()
+                .min(Comparator.comparing(each -> !round.roles().canResume(receiver, each)))
+                .orElse(null);
         if (donor == null) {
             String cause = members.stream()
                     .filter(server -> !Replicas.contains(round.at(receiver), round.at(server)))
@@ -288,17 +290,22 @@ final class Failover {
         return Round.firstOf(
                 () -> drain(receiver),
                 () -> drain(donor),
-                () -> round.roles().needsPurged(receiver, donor)
-                        ? List.of(new Action.Wait(new Blocker(
-                                Blocker.Kind.POSSIBLE_DATA_LOSS,
-                                receiver,
-                                TimelineText.donorHasPurged(receiver, donor),
-                                force(receiver))))
-                        : List.of(),
+                () -> checkDonorCanSend(receiver, donor),
                 () -> Round.run(
                         receiver,
                         new Operation.Repoint(
                                 donor, round.at(receiver).errant(), Operation.Acks.UNCHANGED, true, true)));
+    }
+
+    /** MariaDB would skip what the donor has purged, and the candidate would seem to have everything. */
+    private List<Action> checkDonorCanSend(HostPort receiver, HostPort donor) {
+        if (round.roles().canResume(receiver, donor)) {
+            return List.of();
+        }
+        String cause = round.roles().needsPurged(receiver, donor)
+                ? TimelineText.donorHasPurged(receiver, donor)
+                : TimelineText.donorsLogUnknown(receiver, donor);
+        return List.of(new Action.Wait(new Blocker(Blocker.Kind.POSSIBLE_DATA_LOSS, receiver, cause, force(receiver))));
     }
 
     private List<Action> drainCandidate() {
@@ -379,7 +386,9 @@ final class Failover {
         Comparator<HostPort> byRelayLog = Comparator.comparing(
                 server -> round.hasTakenLongerThan(RANKING_TIMEOUT) && !Replicas.isDrained(round.at(server)));
         Optional<HostPort> lossless = complete.stream().min(byRelayLog.thenComparing(ranking));
-        if (!mayLoseData() || (lossless.isPresent() && !hasWaited) || (!hasWaited && donor().isPresent())) {
+        if (!mayLoseData()
+                || (lossless.isPresent() && !hasWaited)
+                || (!hasWaited && completeDonors().findAny().isPresent())) {
             return lossless;
         }
         // some loss is allowed: neither a replica that cannot be promoted nor a blocked applier holds the failover up
@@ -410,10 +419,8 @@ final class Failover {
                 && received.contains(newer.orElse(GtidSet.NONE));
     }
 
-    private Optional<HostPort> donor() {
-        return donors.stream()
-                .filter(server -> hasEverything(server) && isWithinLossLimit(server))
-                .findFirst();
+    private Stream<HostPort> completeDonors() {
+        return donors.stream().filter(server -> hasEverything(server) && isWithinLossLimit(server));
     }
 
     /** A candidate with a drawback, or a newer version than other servers, is only a donor while a better one can be promoted. */

@@ -278,7 +278,7 @@ public final class Preflight {
                     || !view.isReachable(to)
                     || !view.isReachable(server)
                     || willHave(to, server)
-                    || hasOnlyErrantBeyond(server, to)) {
+                    || isAheadOnlyByOwnWrites(server, to)) {
                 continue;
             }
             if (!isBest
@@ -294,10 +294,13 @@ public final class Preflight {
     }
 
     /** Whether a server outside the master's replication tree is ahead only by its own writes. It keeps them, and the master never had them. */
-    private boolean hasOnlyErrantBeyond(HostPort server, HostPort to) {
+    private boolean isAheadOnlyByOwnWrites(HostPort server, HostPort to) {
         ServerStatus status = status(server);
         return candidates.has(server, Kind.WRONG_SOURCE)
                 && !cluster.isReparenting()
+                // its successor had its writes, unless the leader has found otherwise
+                && (!cluster.roles().has(server, RoleState.Flag.REPLACED)
+                        || cluster.roles().has(server, RoleState.Flag.ERRANT))
                 && status.everOriginated()
                         .contains(status.retrieved().subtract(status(to).retrieved()));
     }

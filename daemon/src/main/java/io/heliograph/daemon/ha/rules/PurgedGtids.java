@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader knows about the transactions that each server has executed, but can no longer send. A replica that needs any of them must
@@ -23,7 +24,8 @@ public final class PurgedGtids {
     /** An older result does not justify discarding a relay log. */
     private static final Duration TTL = Duration.ofSeconds(10);
 
-    private record Result(String run, Sample<Outcome<GtidSet>> read) {}
+    /** @param known the result of the last successful read of this process; null for none */
+    private record Result(String run, Sample<Outcome<GtidSet>> read, @Nullable GtidSet known) {}
 
     private final Map<HostPort, Result> results = new HashMap<>();
     private final Set<HostPort> reading = new HashSet<>();
@@ -35,7 +37,11 @@ public final class PurgedGtids {
 
     public void completed(Action.ReadPurged read, Sample<Outcome<GtidSet>> result) {
         reading.remove(read.server());
-        results.put(read.server(), new Result(read.run(), result));
+        Result last = results.get(read.server());
+        GtidSet before = last != null && last.run().equals(read.run()) ? last.known() : null;
+        results.put(
+                read.server(),
+                new Result(read.run(), result, result.value().result().orElse(before)));
     }
 
     /** Call when a reparent begins: the operator may have purged binary logs just before. */
@@ -43,9 +49,17 @@ public final class PurgedGtids {
         results.clear();
     }
 
-    /** The last result, however old: the set only grows. Empty if that read has failed, or there is none for this process. */
+    /** The last successful result, however old: the set only grows. Empty if there is none for this process. */
     Optional<GtidSet> of(HostPort server, ProbeResult current) {
-        return result(server, current).flatMap(result -> result.read().value().result());
+        return result(server, current).map(Result::known);
+    }
+
+    /** Whether the last read has succeeded, within the {@link #TTL}. */
+    boolean isCertain(HostPort server, ProbeResult current, Moment now) {
+        return isFresh(server, current, now)
+                && result(server, current)
+                        .flatMap(result -> result.read().value().result())
+                        .isPresent();
     }
 
     /** Whether a read has ended within the {@link #TTL}, even if it failed. */

@@ -146,7 +146,7 @@ public final class Roles {
                         ? next.withRun(master, at(master).server().run())
                         : next);
         for (HostPort server : replicas()) {
-            next = withPurged(withRejoin(next, server), server);
+            next = withPurgedFlag(withRejoin(next, server), server);
         }
         next = semiSync.withMembers(
                 next,
@@ -212,7 +212,7 @@ public final class Roles {
         return isOver ? next.without(server, Flag.REJOIN, Flag.REPLACED, Flag.UNFENCED) : next;
     }
 
-    private RoleState withPurged(RoleState next, HostPort server) {
+    private RoleState withPurgedFlag(RoleState next, HostPort server) {
         if (!next.has(server, Flag.REJOIN) || isAttached(server)) {
             return next.without(server, Flag.NEEDS_PURGED);
         }
@@ -362,14 +362,18 @@ public final class Roles {
                         state.has(server, Flag.START_APPLIER)));
     }
 
-    /** Repointing does that, and the relay log may have the only copy of transactions that the master has purged. */
+    /**
+     * Repointing discards the relay log, which may have the only copy of transactions that the master has purged. If the read has failed, the
+     * master's commits may be waiting for this very replica: it is repointed if its relay log is empty, and no leader has found it to need any.
+     */
     private boolean mayDiscardRelayLog(HostPort server) {
-        PurgedGtids purged = memory.purged();
-        return at(server).server().executed().contains(at(master).server().executed())
-                || (purged.isFresh(master, at(master), now.monotonic())
-                        && !needsPurged(server, master)
-                        // if the read has failed, only an empty relay log is certain to be of no use
-                        && (purged.of(master, at(master)).isPresent() || Replicas.isDrained(at(server))));
+        if (at(server).server().executed().contains(at(master).server().executed()) || canResume(server, master)) {
+            return true;
+        }
+        return memory.purged().isFresh(master, at(master), now.monotonic())
+                && !needsPurged(server, master)
+                && !state.has(server, Flag.NEEDS_PURGED)
+                && Replicas.isDrained(at(server));
     }
 
     /** For each server that the running reparent may promote, so that repointing need not wait. */
@@ -474,6 +478,11 @@ public final class Roles {
     }
 
     // ---- facts
+
+    /** Whether a recent read proves that this source can send all that the replica has yet to apply. */
+    boolean canResume(HostPort replica, HostPort source) {
+        return memory.purged().isCertain(source, at(source), now.monotonic()) && !needsPurged(replica, source);
+    }
 
     /** Whether a replica is known to need transactions that this source has purged. */
     boolean needsPurged(HostPort replica, HostPort source) {

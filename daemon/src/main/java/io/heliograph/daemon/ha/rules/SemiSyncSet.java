@@ -204,7 +204,7 @@ final class SemiSyncSet {
         } else if (state.protection() == Protection.COMMITTING_ALONE) {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
-        } else if (!policy.isStrict() && (mustCommitAlone() || isAloneAlready())) {
+        } else if (!policy.isStrict() && (mustCommitAlone() || isSemiSyncOffWithoutReplicas())) {
             return next.with(Protection.COMMITTING_ALONE);
         } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
             return next.with(Protection.RELEASING_COMMITS);
@@ -345,7 +345,7 @@ final class SemiSyncSet {
     }
 
     /** Whether semi-sync is off on the master, by the operator's hand or a restart, and too few replicas are there to turn it on. */
-    private boolean isAloneAlready() {
+    private boolean isSemiSyncOffWithoutReplicas() {
         return !source.isSemiSyncMaster()
                 && !isEnough(replicas()
                         .filter(server -> state.has(server, Flag.MEMBER)

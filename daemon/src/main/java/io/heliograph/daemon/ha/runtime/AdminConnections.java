@@ -39,22 +39,22 @@ public final class AdminConnections implements AutoCloseable {
     private static final String NO_LOGIN = "this node has no MySQL login; set topology.mysql in its configuration";
 
     /**
-     * @param problem empty if the login works
+     *
      * @param nanos when it ended
      */
-    private record LoginTest(Input input, String problem, long nanos) {
+    private record LoginTest(Input input, ReplicationTest test, long nanos) {
 
         /** A password can expire, and a failure can have a cause that the input does not show. */
         private static final Duration SUCCESS_TTL = Duration.ofHours(1);
 
-        private static final Duration FAILURE_TTL = Duration.ofMinutes(1);
+        private static final Duration FAILURE_TTL = Duration.ofMinutes(5);
 
         record Input(
                 HostPort master, HostPort replica, ReplicationLogin login, SourceTls tls, String accountsVersion) {}
 
         boolean holdsFor(Input current) {
             return input.equals(current)
-                    && System.nanoTime() - nanos < (problem.isEmpty() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
+                    && System.nanoTime() - nanos < (test.isOk() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
         }
     }
 
@@ -145,7 +145,7 @@ public final class AdminConnections implements AutoCloseable {
 
     /**
      * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's error log, so a
-     * result is reused for an hour, unless the login or the replica's accounts have changed.
+     * success is reused for an hour, and a failure for five minutes, unless the login or the replica's accounts have changed.
      */
     public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
         ReplicationLogin login = replication.apply(alias);
@@ -160,11 +160,14 @@ public final class AdminConnections implements AutoCloseable {
                 last = new LoginTest(input, runLoginTest(input), System.nanoTime());
                 loginTests.put(alias, last);
             }
-            return last.problem();
+            if (last.test().result() == ReplicationTest.Result.NO_CONNECTION) {
+                throw new IOException(last.test().message());
+            }
+            return last.test().message();
         });
     }
 
-    private String runLoginTest(LoginTest.Input input) throws ServerError, IOException {
+    private ReplicationTest runLoginTest(LoginTest.Input input) throws ServerError, IOException {
         try (MySqlInspector master = new MySqlInspector(input.master(), Objects.requireNonNull(probe), input::login)) {
             ServerStatus status = master.status();
             if (!status.isWritable() || !status.sources().isEmpty()) {
@@ -172,10 +175,7 @@ public final class AdminConnections implements AutoCloseable {
                         input.master() + " is no longer the master"); // a second channel would disturb its first
             }
             ReplicationTest test = master.testReplicationFrom(input.replica(), input.tls());
-            if (test.result() == ReplicationTest.Result.NO_CONNECTION) {
-                throw new IOException(test.message());
-            }
-            return test.message();
+            return test;
         }
     }
 

@@ -508,7 +508,10 @@ public final class ReparentPlanner {
         if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
             topology.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
         }
-        if (!request.isFailover() && to != null && preflight.blockers().isEmpty()) {
+        if (!request.isFailover()
+                && to != null
+                && !request.ignored().contains(Kind.PURGED_TRANSACTIONS)
+                && preflight.blockers().isEmpty()) {
             preflight.checkPurged(servers.get(to).purged());
         }
         List<Blocker> blockers = preflight.blockers();

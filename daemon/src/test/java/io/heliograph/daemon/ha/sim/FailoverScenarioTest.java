@@ -462,7 +462,7 @@ class FailoverScenarioTest extends Scenario {
         Runnable heal = isolateMasterWithApplication();
         sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
         heal.run();
-        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, RoleState.Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 5_000, () -> sim.status().has(Condition.ERRANT_TRANSACTIONS));
         sim.operator.repairServers();
         heliograph("acknowledge orders");
         sim.expect("all is well", 20_000, () -> sim.status().condition() == Condition.NONE);

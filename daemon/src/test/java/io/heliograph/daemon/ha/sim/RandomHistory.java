@@ -164,7 +164,17 @@ final class RandomHistory {
         // readiness notices a blocked applier by its lag of ten seconds
         boolean isBlocked = sim.servers.all().stream().anyMatch(SimServer::isApplierBlocked);
         long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + (isBlocked ? 14_000 : 6_000);
-        return !sim.runUntil(() -> sim.master() != master || !liveness.isServed(), millis);
+        // a replica that has only just reconnected is a candidate before readiness can say so
+        long connected = connectedReplicas();
+        return !sim.runUntil(
+                () -> sim.master() != master || !liveness.isServed() || connectedReplicas() != connected, millis);
+    }
+
+    private long connectedReplicas() {
+        SimServer master = sim.master();
+        return sim.servers.all().stream()
+                .filter(each -> each.isConnectedTo(master))
+                .count();
     }
 
     private void failMaster() {

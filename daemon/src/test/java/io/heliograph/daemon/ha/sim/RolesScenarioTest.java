@@ -234,6 +234,53 @@ class RolesScenarioTest extends Scenario {
         sim.expect("it replicates from db2", 30_000, () -> last.replicatesFrom(db2));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_only_donor_has_purged_what_the_candidate_needs_or_may_have_then_the_failover_is_blocked(
+            boolean isListed) {
+        start(Setup.semiSync(MARIADB, 3).noPromote(3));
+        db2.setReceiveLag(3_000);
+        sim.run(4_000);
+        last.purgeBinaryLogs();
+        last.setListsBinaryLogs(isListed);
+
+        db1.kill();
+
+        sim.expectAlways("db2 keeps its source", 20_000, () -> db2.source() == db1);
+        assertThat(sim.status().command()).endsWith("--force");
+    }
+
+    @Test
+    void when_a_new_leader_cannot_read_the_purged_transactions_then_a_replica_that_needs_them_still_waits() {
+        failOver(Setup.semiSync(MARIADB, 3));
+        sim.run(15_000);
+        db2.purgeBinaryLogs();
+        db1.restart(true);
+        sim.expect("the condition", 5_000, () -> sim.status().has(Condition.PURGED_TRANSACTIONS));
+
+        db2.setListsBinaryLogs(false);
+        sim.log.elect(sim.nodes.get(1));
+
+        sim.expectAlways("db1 has no source", 30_000, () -> db1.source() == null);
+    }
+
+    @Test
+    void when_only_the_demoted_master_has_its_last_writes_and_its_successor_dies_then_a_failover_needs_force() {
+        start(Setup.asynchronous(MYSQL, 3).manual());
+        last.setReceiveLag(HOUR);
+        sim.run(2_000);
+        sim.interference = (server, statement) -> server == db1 && statement.equals("kill clients")
+                ? Simulation.Interference.ERROR
+                : Simulation.Interference.NONE;
+        heliograph("switchover orders --candidate db2:3306");
+        expectCompletion();
+        db2.kill();
+        sim.run(2_000);
+
+        assertThat(sim.operator.run("heliograph failover orders")).isFalse();
+        assertThat(sim.operator.refusal).extracting(Blocker::server).contains(db1.address());
+    }
+
     @Test
     void when_the_old_master_returns_after_the_binary_logs_have_expired_then_the_status_asks_for_a_rebuild() {
         failOver(Setup.semiSync(MYSQL, 3));

@@ -55,6 +55,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>If the operator promotes a server that has the id of another one, by hand or with {@code --force}, replicas may skip its writes.
  *       The condition and the blocker of a duplicate id say so.
+ *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed. No warning says so.
+ *   <li>A replaced master that the operator promotes by hand before any leader has seen it read-only is fenced.
+ *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone.
  * </ol>
  */
 final class Safety {

@@ -154,7 +154,7 @@ final class SimConnections {
 
     /** On MariaDB, this waits behind the second of two commits that have no ACK. */
     void readPurged(SimServer server, Consumer<Outcome<GtidSet>> done) {
-        if (server.isMariaDb() && (server.waitingCommits() > 1 || server.isDiskFull())) {
+        if (!server.listsBinaryLogs() || (server.isMariaDb() && (server.waitingCommits() > 1 || server.isDiskFull()))) {
             process.after(
                     QUERY_TIMEOUT_MILLIS, () -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
         } else {

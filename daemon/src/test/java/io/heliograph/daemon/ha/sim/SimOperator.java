@@ -375,9 +375,14 @@ final class SimOperator {
 
     /** A repair that the status does not ask for would hide a defect. */
     private void checkIsShown(SimServer server) {
+        SimServer source = server.source();
+        // the replicas of a second master share its condition
         sim.check(
                 sim.status().conditions().stream()
-                        .anyMatch(each -> server.address().equals(each.server())),
+                        .anyMatch(each -> server.address().equals(each.server())
+                                || (each.kind() == Condition.SPLIT_BRAIN
+                                        && source != null
+                                        && source.address().equals(each.server()))),
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 

@@ -118,6 +118,7 @@ public final class SimServer {
     private final long[] committed = new long[SimServers.MAX_IDS];
     private final long[] purged = new long[SimServers.MAX_IDS];
     private long purgedAt;
+    private boolean listsBinaryLogs = true;
     private boolean acceptsReplicationLogin = true;
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_IDS];
@@ -476,6 +477,15 @@ public final class SimServer {
     /** False once the operator has changed the replication password here, and nowhere else. Open connections stay. */
     void setAcceptsReplicationLogin(boolean accepts) {
         acceptsReplicationLogin = accepts;
+    }
+
+    /** False makes the read of its purged transactions fail, as without the privilege. */
+    void setListsBinaryLogs(boolean lists) {
+        listsBinaryLogs = lists;
+    }
+
+    boolean listsBinaryLogs() {
+        return listsBinaryLogs;
     }
 
     boolean acceptsReplicationLogin() {

@@ -31,7 +31,8 @@ final class Wire {
                 each.aliveMillis(),
                 each.silentMillis(),
                 each.downBefore(),
-                each.selfFencing()));
+                each.selfFencing(),
+                each.excluded()));
         return new Report(
                 report.kinds(),
                 report.differences(),

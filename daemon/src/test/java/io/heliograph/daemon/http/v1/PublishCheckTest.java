@@ -2,11 +2,14 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -90,6 +93,26 @@ class PublishCheckTest {
             assertThat(reply.status()).isEqualTo(409);
             assertThat(reply.detail()).contains("is unreachable from dc2, dc3");
         }
+    }
+
+    @Test
+    void when_the_server_is_a_replaced_master_then_only_force_publishes_it() throws IOException {
+        monitor(Set.of(), replica.address());
+        RegisteredCluster cluster =
+                trio.dc1.state.machine().state().clusters().get("orders").orElseThrow();
+        trio.dc1
+                .masters
+                .commit(
+                        new Command.SetRoleState(
+                                "orders",
+                                cluster.revision().value(),
+                                cluster.roles().with(replica.address(), RoleState.Flag.REPLACED)),
+                        Runnable::run)
+                .join();
+
+        assertThat(publish("orders", replica.address(), "").detail()).contains("was replaced as the master");
+        assertThat(publish("orders", replica.address(), ",\"force\":true").status())
+                .isEqualTo(200);
     }
 
     @Test

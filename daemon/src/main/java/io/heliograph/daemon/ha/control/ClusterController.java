@@ -445,6 +445,11 @@ final class ClusterController {
             Assessment assessment = assess(context.state(), cluster, probed);
             current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), reads.with(view)));
             current.attempt().setObservations(observations(cluster));
+            HostPort old = Objects.requireNonNull(cluster.reparentOrNull()).from();
+            current.attempt()
+                    .setAddressesOfOldMaster(cluster.monitoring().orElseThrow().servers().stream()
+                            .filter(server -> names.canonical(server).equals(old))
+                            .toList());
             current.round(new Round(
                     cluster,
                     reads.with(view),

@@ -12,6 +12,7 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -60,6 +61,9 @@ public final class Attempt {
     Moment selfFencedAt;
 
     Candidates.Observations observations = Candidates.Observations.NONE;
+
+    /** The monitored addresses that last led to the old master, as its own does when a virtual one is published. */
+    List<HostPort> addressesOfOldMaster = List.of();
 
     int clientChecks;
 
@@ -166,6 +170,10 @@ public final class Attempt {
 
     public void setSelfFencedAt(@Nullable Moment moment) {
         selfFencedAt = moment;
+    }
+
+    public void setAddressesOfOldMaster(List<HostPort> addresses) {
+        addressesOfOldMaster = addresses;
     }
 
     public void setObservations(Candidates.Observations latest) {

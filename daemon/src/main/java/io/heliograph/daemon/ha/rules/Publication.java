@@ -44,7 +44,12 @@ final class Publication {
         for (HostPort server : round.servers()) {
             if (mustRejoin(next, server)) {
                 next = next.without(server, Flag.ERRANT).with(server, Flag.REJOIN);
-                next = round.isReachable(server) ? Roles.withThreadsToStart(next, server, round.at(server)) : next;
+                if (round.isReachable(server)) {
+                    next = Roles.withThreadsToStart(next, server, round.at(server));
+                } else if (round.attempt().addressesOfOldMaster.contains(server)) {
+                    // it will return without a source, although the operator has not detached it
+                    next = next.with(server, Flag.START_RECEIVER, Flag.START_APPLIER);
+                }
             }
         }
         SemiSync inherited = reparent.baseline().semiSync();

@@ -156,6 +156,7 @@ class CandidateScenarioTest extends Scenario {
         last.writeAsAdmin(transaction -> {});
 
         sim.expect("the condition", 20_000, () -> sim.status().has(Condition.ERRANT_TRANSACTIONS));
+        assertThat(sim.status().message()).startsWith("db3:3306 has errant transactions");
     }
 
     @Test

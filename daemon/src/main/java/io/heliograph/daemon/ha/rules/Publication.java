@@ -9,6 +9,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.stream.Stream;
 
 /** Computes the {@link RoleState} that the log entry of a new master carries: its semi-sync set, and the work that {@link Roles} takes over. */
 final class Publication {
@@ -46,9 +47,6 @@ final class Publication {
                 next = next.without(server, Flag.ERRANT).with(server, Flag.REJOIN);
                 if (round.isReachable(server)) {
                     next = Roles.withThreadsToStart(next, server, round.at(server));
-                } else if (round.attempt().addressesOfOldMaster.contains(server)) {
-                    // it will return without a source, although the operator has not detached it
-                    next = next.with(server, Flag.START_RECEIVER, Flag.START_APPLIER);
                 }
             }
         }
@@ -66,12 +64,17 @@ final class Publication {
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
     }
 
+    /** Marks every address of the old master: a virtual one will lead to the new master, and the server then responds only at its own. */
     private RoleState withReplacedMaster(RoleState state) {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
-        return state.withMaster(old, master)
-                .with(old, Flag.REPLACED, Flag.START_RECEIVER, Flag.START_APPLIER)
-                .set(old, !isReadOnly, Flag.UNFENCED)
-                .withRun(old, runOfOldMaster());
+        RoleState next = state.withMaster(old, master);
+        for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
+                .toList()) {
+            next = next.with(address, Flag.REPLACED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)
+                    .set(address, !isReadOnly, Flag.UNFENCED)
+                    .withRun(address, runOfOldMaster());
+        }
+        return next;
     }
 
     /** With automatic failover, the leader records a restart of the master sooner than it records the identities of all servers. */

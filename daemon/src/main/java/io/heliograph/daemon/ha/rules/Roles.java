@@ -149,7 +149,7 @@ public final class Roles {
             next = withPurgedFlag(withRejoin(next, server), server);
         }
         next = semiSync.withMembers(
-                next,
+                withoutSettledAliases(next),
                 server -> mayChange(server)
                         && !hasDiverged(server)
                         && (isAttached(server) || mayDiscardRelayLog(server)));
@@ -176,6 +176,25 @@ public final class Roles {
         }
         return next.set(server, state.has(server, Flag.MEMBER), Flag.UNVERIFIED)
                 .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
+    }
+
+    /** Nothing is pending on a second address once it leads to the master, or to a server that has rejoined. */
+    private RoleState withoutSettledAliases(RoleState current) {
+        RoleState next = current;
+        for (HostPort address : current.all(Flag.REPLACED)) {
+            HostPort server = view.aliases().get(address);
+            if (server != null && !current.has(server, Flag.REPLACED)) {
+                next = next.without(
+                        address,
+                        Flag.REPLACED,
+                        Flag.UNFENCED,
+                        Flag.ERRANT,
+                        Flag.REJOIN,
+                        Flag.START_RECEIVER,
+                        Flag.START_APPLIER);
+            }
+        }
+        return next;
     }
 
     /** Clears the flags of a new master whose semi-sync or scheduled events have been enabled. */

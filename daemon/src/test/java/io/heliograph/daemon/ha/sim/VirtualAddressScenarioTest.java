@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Heliograph's own switchovers and failovers of a master that is published by a virtual address. An old master that returns writable is
- * not fenced then, and no scenario has one; {@code docs/how-to/monitoring.md} lists that limit.
- */
+/** Heliograph's own switchovers and failovers of a master that is published by a virtual address. */
 class VirtualAddressScenarioTest extends Scenario {
 
     private void startWithVirtualAddress(String version, boolean isSemiSync) {
@@ -46,7 +43,7 @@ class VirtualAddressScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void when_the_address_follows_a_switchover_then_the_shown_command_rejoins_the_old_master(boolean isSemiSync) {
+    void when_the_address_follows_a_switchover_then_the_old_master_rejoins(boolean isSemiSync) {
         startWithVirtualAddress(MARIADB, isSemiSync);
         heliograph("switchover orders --candidate " + db2.address());
         expectMaster(db2);
@@ -56,7 +53,22 @@ class VirtualAddressScenarioTest extends Scenario {
 
         sim.expectAlways("db2 is the writable master", 20_000, () -> sim.master() == db2 && db2.isWritable());
         assertThat(last.replicatesFrom(db2)).isTrue();
-        runShownCommand();
+
         sim.expect("the old master rejoins", 10_000, () -> db1.replicatesFrom(db2));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_old_master_thaws_after_the_address_has_moved_then_it_is_fenced_at_its_own(boolean isSemiSync) {
+        startWithVirtualAddress(MYSQL, isSemiSync);
+        db1.freeze();
+        expectFailover();
+        sim.servers.reassignVirtualAddress(sim.master());
+        sim.run(15_000);
+
+        db1.thaw();
+
+        sim.expect("db1 is fenced", Safety.FENCE_MILLIS, () -> !db1.isWritable());
+        assertThat(sim.cluster().roles().of(SimServers.VIRTUAL).flags()).isEmpty();
     }
 }

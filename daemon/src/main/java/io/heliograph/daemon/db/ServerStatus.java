@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -276,6 +277,17 @@ public record ServerStatus(
     /** Whether both statuses come from the same server process. */
     public boolean isSameRun(ServerStatus other) {
         return run.equals(other.run) && (id.isEmpty() || other.id.isEmpty() || id.equals(other.id));
+    }
+
+    /**
+     * Whether the two report different host names or ports. That tells two servers apart that share an id, and have started in the same second.
+     * False for a status that another node has probed.
+     */
+    public boolean runsElsewhereThan(ServerStatus other) {
+        return Stream.of("hostname", "port")
+                .anyMatch(name -> settings.containsKey(name)
+                        && other.settings.containsKey(name)
+                        && !Objects.equals(settings.get(name), other.settings.get(name)));
     }
 
     /** Whether this is the same process as {@code before}, or a restarted one that has lost no transaction. */

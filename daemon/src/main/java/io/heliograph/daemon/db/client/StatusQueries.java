@@ -35,7 +35,7 @@ final class StatusQueries {
                  (select variable_value from information_schema.global_status
                   where variable_name = 'BINLOG_SNAPSHOT_FILE' and variable_value like '%.%') as log,
                  concat('log_bin=', @@global.log_bin, ' log_slave_updates=', @@global.log_slave_updates,
-                        ' slave_net_timeout=', @@global.slave_net_timeout,
+                        ' hostname=', @@global.hostname, ' port=', @@global.port, ' slave_net_timeout=', @@global.slave_net_timeout,
                         ' rpl_semi_sync_slave_enabled=', @@global.rpl_semi_sync_slave_enabled,
                         ' rpl_semi_sync_master_enabled=', @@global.rpl_semi_sync_master_enabled,
                         ' rpl_semi_sync_master_timeout=', @@global.rpl_semi_sync_master_timeout,
@@ -49,7 +49,7 @@ final class StatusQueries {
                   where variable_name = 'Uptime') as run,
                  (select group_concat(variable_name, '=', variable_value separator ' ') from performance_schema.global_variables
                   where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
-                      'replica_net_timeout', 'super_read_only')
+                      'replica_net_timeout', 'super_read_only', 'hostname', 'port')
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
                   where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions'))

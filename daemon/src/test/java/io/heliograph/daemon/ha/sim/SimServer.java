@@ -1206,6 +1206,7 @@ public final class SimServer {
             String replica = isMariaDb ? "slave" : "replica";
             settings = new HashMap<>();
             settings.put("version", version);
+            settings.put("hostname", address.host());
             settings.put("account", "heliograph@%");
             settings.put("log_bin", "ON");
             settings.put("log_" + replica + "_updates", "ON");

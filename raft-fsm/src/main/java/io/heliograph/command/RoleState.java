@@ -63,7 +63,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         UNFENCED(6),
         /** It is to be repointed to the master: an old master, one of its replicas, an orphan, or the server of {@code heliograph rejoin}. */
         REJOIN(7),
-        /** It could not rejoin, because it has transactions that the master lacks. */
+        /** It has transactions that the master lacks, so that it could not rejoin, or should not have been attached. */
         ERRANT(8),
         /** The leader stops its receiver, or has stopped it, and any leader starts it again. Other stopped receivers are the operator's. */
         START_RECEIVER(9),

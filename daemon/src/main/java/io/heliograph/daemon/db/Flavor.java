@@ -101,6 +101,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether {@link ServerStatus#id} is unique beyond one replication topology. */
     public abstract boolean hasUniqueId();
 
+    /** Whether a source serves a replica that has transactions of a third server which it lacks. MariaDB responds with error 1236. */
+    public abstract boolean servesDivergedReplicas();
+
     /** Whether semi-sync needs plugins that are not loaded by default. */
     public abstract boolean needsSemiSyncPlugins();
 

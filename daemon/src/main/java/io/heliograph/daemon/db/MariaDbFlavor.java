@@ -81,6 +81,11 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public boolean servesDivergedReplicas() {
+        return false;
+    }
+
+    @Override
     public boolean needsSemiSyncPlugins() {
         return false;
     }
@@ -200,7 +205,7 @@ final class MariaDbFlavor extends Flavor {
             needed.add("BINLOG MONITOR");
         }
         if (runsEvents) {
-            needed.addAll(List.of("EVENT", "SET USER"));
+            needed.addAll(List.of("EVENT", "SET USER", "BINLOG ADMIN"));
         }
         return needed;
     }

@@ -88,6 +88,11 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public boolean servesDivergedReplicas() {
+        return true;
+    }
+
+    @Override
     public boolean needsSemiSyncPlugins() {
         return true;
     }

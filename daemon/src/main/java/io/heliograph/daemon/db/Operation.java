@@ -66,6 +66,9 @@ public sealed interface Operation<T> {
     /** Makes a replica read-only; on MySQL, also for privileged users. Kills no client. */
     record SetReadOnly() implements Operation<Boolean> {}
 
+    /** Disables the enabled scheduled events of a replica, without writing to its binary log. A promotion enables them again. */
+    record DisableEvents() implements Operation<Boolean> {}
+
     /** Makes the commits of a master wait for semi-sync ACKs, with the settings of {@link Promote}, in one statement. */
     record ConfigureMaster(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}
 

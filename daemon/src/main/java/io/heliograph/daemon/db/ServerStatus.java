@@ -451,13 +451,16 @@ public record ServerStatus(
         return !flavor().discardsRelayLogOnStart() || sources.stream().allMatch(Source::isApplying);
     }
 
-    /** Whether it replicates, and would lose nothing of its relay log if its timeouts were set. */
+    /** Whether both threads are started, and it would lose nothing of its relay log if its timeouts were set. */
     public boolean canSetTimeouts() {
-        return sources.size() == 1
-                && isReplicating()
-                && sources.get(0).isReceiving()
-                && replicationBlockers.isEmpty()
-                && (!mustDrainForTimeouts() || (!isDelayed() && lagSeconds() <= 1));
+        if (sources.size() != 1 || !isReplicating() || !replicationBlockers.isEmpty()) {
+            return false;
+        }
+        return !mustDrainForTimeouts()
+                || (!isDelayed()
+                        && (sources.get(0).isReceiving()
+                                ? lagSeconds() <= 1
+                                : executed().contains(retrieved())));
     }
 
     /** Whether it has an {@code SQL_Delay}. */
@@ -493,7 +496,8 @@ public record ServerStatus(
      * because its status can be the older one.
      */
     public GtidSet errantComparedTo(ServerStatus master) {
-        return executed().subtract(master.executed()).subtract(executed().of(master.id()));
+        GtidSet missing = retrieved().subtract(master.executed());
+        return missing.subtract(missing.of(master.id()));
     }
 
     /** The dialect and behaviour of a MySQL or MariaDB server. Only the node that has probed it knows its version. */

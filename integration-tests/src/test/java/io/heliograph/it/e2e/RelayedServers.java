@@ -97,7 +97,7 @@ final class RelayedServers implements AutoCloseable {
         String password = "@'%' identified by '" + MariaDbReplicas.PASSWORD + "'";
         String privileges = either(
                 "slave monitor, replication slave admin, replication master admin, read only admin, connection admin,"
-                        + " binlog monitor, set user",
+                        + " binlog monitor, set user, binlog admin",
                 "replication client, replication_slave_admin, system_variables_admin, connection_admin, system_user");
         String readOnly = "set global " + either("read_only", "super_read_only") + " = 1";
         run(

@@ -1,7 +1,13 @@
 package io.heliograph.it.operations;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ci")
@@ -10,5 +16,24 @@ class MariaDbOperationsIT extends RealOperationContract {
     @Override
     ServerPair start() throws SQLException {
         return RealPair.mariaDb();
+    }
+
+    @Test
+    void when_the_events_of_a_replica_are_disabled_then_it_gets_no_errant_transaction() {
+        String event = servers.createEvent("purge_rows", true);
+        awaitReplicated(1, 2);
+        ((RealPair) servers).administer(2, "set statement sql_log_bin = 0 for alter event " + event + " enable");
+        assertThat(servers.enabledEvents(2)).containsExactly(event);
+        GtidSet before = servers.read(2).position();
+
+        assertThat(run(2, new Operation.DisableEvents())).isEqualTo(Outcome.ok(true));
+
+        assertThat(servers.enabledEvents(2)).isEmpty();
+        assertThat(servers.enabledEvents(1)).containsExactly(event);
+        assertThat(servers.read(2).position()).isEqualTo(before);
+        assertThat(run(2, new Operation.WriteMarker()).value())
+                .as("the session writes to the binary log again")
+                .isNotNull()
+                .isNotEqualTo(before);
     }
 }

@@ -124,6 +124,8 @@ public final class MySqlAdmin implements AutoCloseable {
             promote(promote.requiredAcks(), promote.ackTimeoutMillis());
         } else if (next instanceof Operation.Repoint repoint) {
             repoint(repoint, lastStatus.apply(repoint.source()), replicaTls.apply(repoint.source()));
+        } else if (next instanceof Operation.DisableEvents) {
+            events.disableOnReplica();
         } else if (next instanceof Operation.SetReadOnly) {
             admin.change(fencing.readOnly());
         } else if (next instanceof Operation.ConfigureReplica replica) {

@@ -63,9 +63,18 @@ public final class MySqlInspector implements AutoCloseable {
 
     /** The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables every event. */
     public synchronized Set<String> disabledEvents() throws ServerError, IOException {
+        return events("DISABLED");
+    }
+
+    /** The events that the scheduler runs if it is on, as {@code schema.name}; empty without the {@code EVENT} privilege. */
+    public synchronized Set<String> enabledEvents() throws ServerError, IOException {
+        return events("ENABLED");
+    }
+
+    private Set<String> events(String status) throws ServerError, IOException {
         return admin
                 .run("select concat(event_schema, '.', event_name) as name from information_schema.events"
-                        + " where status = 'DISABLED'")
+                        + " where status = '" + status + "'")
                 .stream()
                 .map(row -> row.getOrDefault("name", ""))
                 .collect(Collectors.toSet());

@@ -20,7 +20,7 @@ final class ScheduledEvents {
     /** Carries out {@link Operation.EnableEvents}. */
     boolean enable(@Nullable Set<String> disabled) throws ServerError, IOException {
         if (disabled != null) {
-            setEvents(true, disabled);
+            trySetEvents(true, disabled);
             return true;
         }
         return admin.run("select event_name from information_schema.events where status like '%SIDE_DISABLED' limit 1")
@@ -29,7 +29,32 @@ final class ScheduledEvents {
 
     /** Disables the events of a master that is being demoted. */
     void disable() throws IOException {
-        setEvents(false, Set.of());
+        trySetEvents(false, Set.of());
+    }
+
+    /** Carries out {@link Operation.DisableEvents}. In the binary log, the statements would be errant transactions. */
+    void disableOnReplica() throws ServerError, IOException {
+        try {
+            admin.run("set session sql_log_bin = 0");
+            setEvents(false, Set.of());
+            admin.run("set session sql_log_bin = 1");
+        } catch (ServerError | IOException | RuntimeException e) {
+            admin.disconnect(); // no later statement may bypass the binary log
+            throw e;
+        }
+    }
+
+    /** Only logs an error of the server, because events must not block a reparent. */
+    private void trySetEvents(boolean isMaster, Set<String> disabled) throws IOException {
+        try {
+            setEvents(isMaster, disabled);
+        } catch (ServerError e) {
+            LOG.warn(
+                    "{}: cannot {} scheduled events: {}",
+                    admin.address(),
+                    isMaster ? "enable" : "disable",
+                    e.getMessage());
+        }
     }
 
     /**
@@ -38,39 +63,30 @@ final class ScheduledEvents {
      *
      * @param disabled events that stay disabled on a master
      */
-    private void setEvents(boolean isMaster, Set<String> disabled) throws IOException {
+    private void setEvents(boolean isMaster, Set<String> disabled) throws ServerError, IOException {
         String off = admin.flavor().disableOnReplica();
-        try {
-            for (Map<String, String> event :
-                    admin.run("select event_schema as s, event_name as n, definer as d, sql_mode as m,"
-                            + " time_zone as z, character_set_client as c, collation_connection as l"
-                            + " from information_schema.events where status "
-                            + (isMaster ? "like '%SIDE_DISABLED'" : "= 'ENABLED'"))) {
-                boolean isOn = !disabled.contains(event.getOrDefault("s", "") + "." + event.getOrDefault("n", ""));
-                String definer = event.getOrDefault("d", "");
-                int at = definer.lastIndexOf('@');
-                admin.run("set session sql_mode = '" + event.getOrDefault("m", "") + "', time_zone = '"
-                        + event.getOrDefault("z", "SYSTEM") + "', character_set_client = "
-                        + event.getOrDefault("c", "utf8mb4") + ", collation_connection = "
-                        + event.getOrDefault("l", "utf8mb4_general_ci"));
-                try {
-                    admin.change("alter definer = " + name(definer.substring(0, at)) + "@"
-                            + name(definer.substring(at + 1))
-                            + " event " + name(event.getOrDefault("s", "")) + "." + name(event.getOrDefault("n", ""))
-                            + " "
-                            + (!isMaster ? off : isOn ? "enable" : "disable"));
-                } finally {
-                    admin.run("set names utf8mb4");
-                    admin.run("set session sql_mode = '', time_zone = default");
-                }
+        for (Map<String, String> event :
+                admin.run("select event_schema as s, event_name as n, definer as d, sql_mode as m,"
+                        + " time_zone as z, character_set_client as c, collation_connection as l"
+                        + " from information_schema.events where status "
+                        + (isMaster ? "like '%SIDE_DISABLED'" : "= 'ENABLED'"))) {
+            boolean isOn = !disabled.contains(event.getOrDefault("s", "") + "." + event.getOrDefault("n", ""));
+            String definer = event.getOrDefault("d", "");
+            int at = definer.lastIndexOf('@');
+            admin.run("set session sql_mode = '" + event.getOrDefault("m", "") + "', time_zone = '"
+                    + event.getOrDefault("z", "SYSTEM") + "', character_set_client = "
+                    + event.getOrDefault("c", "utf8mb4") + ", collation_connection = "
+                    + event.getOrDefault("l", "utf8mb4_general_ci"));
+            try {
+                admin.change("alter definer = " + name(definer.substring(0, at)) + "@"
+                        + name(definer.substring(at + 1))
+                        + " event " + name(event.getOrDefault("s", "")) + "." + name(event.getOrDefault("n", ""))
+                        + " "
+                        + (!isMaster ? off : isOn ? "enable" : "disable"));
+            } finally {
+                admin.run("set names utf8mb4");
+                admin.run("set session sql_mode = '', time_zone = default");
             }
-        } catch (ServerError e) {
-            // events must not block the reparent
-            LOG.warn(
-                    "{}: cannot {} scheduled events: {}",
-                    admin.address(),
-                    isMaster ? "enable" : "disable",
-                    e.getMessage());
         }
     }
 

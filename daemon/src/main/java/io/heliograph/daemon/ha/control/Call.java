@@ -44,6 +44,9 @@ public sealed interface Call<R> {
     /** Lists the scheduled events that the operator has disabled on a master, as {@code schema.name}. Takes no lock. */
     record ReadDisabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
 
+    /** Lists the enabled scheduled events of a replica, as {@code schema.name}. Takes no lock. */
+    record ReadEnabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
+
     /** Lists the privileges that this node's user lacks, as a switchover's preflight check does. Takes no lock. */
     record ReadMissingPrivileges(HostPort server) implements Call<Outcome<MissingPrivileges>> {}
 

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Forecast;
@@ -30,9 +31,12 @@ import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
+import io.heliograph.daemon.ha.rules.FailoverOffer;
 import io.heliograph.daemon.ha.rules.Isolation;
+import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.rules.Ranking;
 import io.heliograph.daemon.ha.rules.Replicas;
+import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.daemon.ha.rules.SelfFence;
@@ -46,6 +50,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -197,7 +202,10 @@ final class ClusterController {
                     refreshEvents(cluster);
                     testReplicationLogin(cluster);
                 }
-                result.value().result().ifPresent(status -> observeForExclusion(cluster, server, status));
+                result.value().result().ifPresent(status -> {
+                    observeForExclusion(cluster, server, status);
+                    reconciler.refreshEvents(cluster, server, status);
+                });
                 advance();
             }
         });
@@ -363,6 +371,36 @@ final class ClusterController {
                 .map(Blocker::of);
     }
 
+    /** See {@link FailoverOffer#check}. */
+    Optional<ActiveCondition> checkCommand(ActiveCondition condition) {
+        return cluster()
+                .map(cluster -> new FailoverOffer(cluster, request -> preflight(cluster, request)).check(condition));
+    }
+
+    /** The blockers of a request, by this node's probes; empty unless every server has been probed. */
+    private List<Blocker> preflight(RegisteredCluster cluster, Request request) {
+        ClusterView view = ownView(cluster);
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
+        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+            outcomes.put(
+                    server,
+                    view.get(view.aliases().getOrDefault(server, server)).toOutcome());
+        }
+        HostPort master = cluster.master().address();
+        if (!outcomes.containsKey(master)
+                || outcomes.values().stream().anyMatch(each -> each.state() == Outcome.State.NOT_SENT)) {
+            return List.of();
+        }
+        return new Preflight(
+                        cluster,
+                        request,
+                        outcomes,
+                        statuses -> probes.names(cluster, statuses),
+                        view.get(master),
+                        context.now().millis())
+                .blockers();
+    }
+
     /** See {@link Conditions#handicaps}. */
     List<Blocker> handicaps() {
         return cluster()
@@ -430,14 +468,20 @@ final class ClusterController {
             return;
         }
         ServerNames names = probes.names(cluster, Outcome.successes(reads.value()));
-        ClusterView view = Replicas.view(cluster, ClusterView.Basis.LOCKED_READS, names, reads.value())
-                .withAliases(Replicas.view(cluster, probes.report(alias)).aliases());
+        ClusterView probed = ownView(cluster);
+        ClusterView view = Replicas.view(
+                        cluster,
+                        ClusterView.Basis.LOCKED_READS,
+                        names,
+                        reads.value(),
+                        probed.get(cluster.master().address()))
+                .withAliases(probed.aliases());
         Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.isReachable(cluster.master().address()));
             return;
         }
-        ClusterView probed = ownView(cluster);
+
         Roles roles = reconciler.begin(cluster, reads.with(view), probed);
         recallDisabledEvents(cluster);
         if (cluster.isReparenting()) {
@@ -644,7 +688,8 @@ final class ClusterController {
                 state.pausedUntil(cluster),
                 context.now().millis(),
                 hooks.contains(Hook.PRE_FAILOVER),
-                hasLostSemiSync);
+                hasLostSemiSync,
+                tenure(cluster).deadStreak.holds());
     }
 
     private Candidates.Observations observations(RegisteredCluster cluster) {

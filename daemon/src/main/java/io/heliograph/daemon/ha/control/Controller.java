@@ -367,7 +367,9 @@ public final class Controller {
                         ask(alias, controller -> Optional.of(controller.handicaps()))
                                 .orElse(List.of()),
                         monitor.revisionAge(alias))
-                .status(last, context.now().wall());
+                .status(last, context.now().wall(), condition -> ask(
+                                alias, controller -> controller.checkCommand(condition))
+                        .orElse(condition));
         for (ActiveCondition condition : status.conditions()) {
             if (last.conditions().stream().noneMatch(condition::isSameAs)) {
                 context.log(

@@ -375,11 +375,19 @@ final class Monitor {
                     progress.hadQuorum
                             ? progress.diagnosis.withoutProposal()
                             : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
+        } else if (context.state().isBlank(cluster)
+                && revisionMillis < MAX_SETTLING.toMillis()
+                && isUnprobed(cluster.master().address(), view)) {
+            return; // blanking the keys has discarded the probes, but has not ended the condition
         } else {
             isMasterDead = decide(progress, round.with(view)).condition() == Condition.DEAD_MASTER;
         }
         progress.hadQuorum = view != null;
         listener.onRound(cluster.alias(), round, isMasterDead);
+    }
+
+    private static boolean isUnprobed(HostPort server, ClusterView view) {
+        return view.servers().containsKey(server) && view.get(server).state() == ProbeResult.State.NOT_PROBED;
     }
 
     /** Whether the nodes have probed the master since its publication, and all other servers once. */

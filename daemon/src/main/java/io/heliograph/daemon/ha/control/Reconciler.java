@@ -6,7 +6,9 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.RoleMemory;
@@ -31,6 +33,8 @@ final class Reconciler {
     /** After an operation that did not help. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
+
     /** When any of these changes, the leader forgets the results of its own operations. */
     private record Scope(long term, HostPort master, long reparentId, boolean isDemoting) {}
 
@@ -45,6 +49,7 @@ final class Reconciler {
     /** The last error on each server, so that retries do not repeat it in the log. */
     private final Map<HostPort, String> errors = new HashMap<>();
 
+    private final Map<HostPort, Moment> nextEventsRead = new HashMap<>();
     private @Nullable Scope scope;
 
     Reconciler(String alias, Context context, AdminLoop loop) {
@@ -55,6 +60,24 @@ final class Reconciler {
 
     RoleMemory memory() {
         return memory;
+    }
+
+    /**
+     * Call for each successful periodic probe. A probe does not show a replica's scheduled events, so the leader reads them separately. On MySQL,
+     * {@code super_read_only} stops them (MySQL manual, "Server System Variables").
+     */
+    void refreshEvents(RegisteredCluster cluster, HostPort server, ServerStatus status) {
+        if (context.isLeader()
+                && cluster.policy().isAutomatic()
+                && !cluster.isReparenting()
+                && status.isReplicating()
+                && context.hasCome(nextEventsRead.get(server))
+                && status.flavor().canBypassReadOnly()) {
+            nextEventsRead.put(server, context.moment().plus(EVENTS_INTERVAL));
+            context.call(
+                    new Call.ReadEnabledEvents(server),
+                    read -> read.value().result().ifPresent(events -> memory.setRunsEvents(server, !events.isEmpty())));
+        }
     }
 
     /** Whether the periodic probes suggest that a round would have something to do. */
@@ -87,6 +110,7 @@ final class Reconciler {
             }
             scope = current;
             memory.forgetWork();
+            nextEventsRead.clear();
         }
     }
 
@@ -171,6 +195,8 @@ final class Reconciler {
             context.log(Level.INFO, "Started the receiver of " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Repoint repoint) {
             context.log(Level.INFO, "Repointed " + server + " in " + alias + " to " + repoint.source());
+        } else if (run.operation() instanceof Operation.DisableEvents) {
+            context.log(Level.WARN, "Disabled the scheduled events of the replica " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Fence) {
             context.log(
                     Level.WARN,
@@ -193,7 +219,7 @@ final class Reconciler {
         newlyFlagged(before, next, Flag.ERRANT)
                 .forEach(server -> context.log(
                         Level.WARN,
-                        "Rejoin of " + server + " in " + alias + " failed: it has transactions that " + master
+                        "Errant transactions found in " + alias + ": " + server + " has transactions that " + master
                                 + " lacks"));
         newlyFlagged(before, next, Flag.NEEDS_PURGED)
                 .forEach(server -> context.log(

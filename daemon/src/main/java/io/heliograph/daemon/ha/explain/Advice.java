@@ -6,7 +6,19 @@ import io.heliograph.net.HostPort;
 /** The next step for each {@link Condition}. The table in {@code docs/how-to/on-call.md} is generated from this class. */
 public final class Advice {
 
+    public static final String REJOIN_IS_PENDING = "the leader rejoins it, but not during a pause";
+
     private Advice() {}
+
+    /** For a server without a source that can rejoin. */
+    public static String rejoin(String alias, HostPort server) {
+        return "rejoin it; or remove it with " + Commands.configure(alias, "--remove-server " + server);
+    }
+
+    /** For a server that could rejoin, but whose identity has changed. */
+    public static String acceptBeforeRejoin(String alias, HostPort server) {
+        return "it " + ServerClauses.IDENTITY_CHANGED + ", so " + text(Condition.IDENTITY_CHANGED, alias, server);
+    }
 
     /**
      * Returns one clause in lower case, without a full stop; empty for {@link Condition#NONE}.
@@ -61,9 +73,9 @@ public final class Advice {
      */
     public static String command(Condition condition, String alias, HostPort server) {
         return switch (condition) {
-            case DEAD_MASTER, STALE_WRITABLE_SERVER -> Commands.failover(alias);
+            case DEAD_MASTER -> Commands.failover(alias);
             case MASTER_READ_ONLY -> Commands.makeWritable(server);
-            case WRITABLE_REPLICA, SPLIT_BRAIN -> Commands.makeReadOnly(server);
+            case WRITABLE_REPLICA, SPLIT_BRAIN, STALE_WRITABLE_SERVER -> Commands.makeReadOnly(server);
             case UNCONFIRMED_PROMOTION -> Commands.publish(alias, server);
             default -> "";
         };

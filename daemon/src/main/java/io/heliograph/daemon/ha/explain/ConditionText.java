@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.explain;
 
-import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +12,7 @@ public final class ConditionText {
             "the master is unreachable, and its failover is slow: check its timeline, and that the group has a leader";
     public static final String DEAD_MASTER_BLOCKED = "the master is unreachable, and automatic failover is blocked";
     public static final String STAYS_READ_ONLY = "the master is read-only, and stays so";
+    public static final String BEING_PROMOTED = "the master is read-only: the leader is making it writable";
     public static final String IS_STARTING = " is starting";
     public static final String AUTOMATIC_FAILOVER_ON = "automatic failover is on";
     public static final String FAILOVER_HANDICAPPED = "an automatic failover could not fence or repoint every server";
@@ -74,10 +74,6 @@ public final class ConditionText {
         return server + (isFormerMaster ? ", the former master, " : " ") + fault;
     }
 
-    public static String diverged(HostPort server, String count, HostPort master, GtidSet errant) {
-        return server + " has " + count + " that " + master + " lacks: " + errant;
-    }
-
     public static String notRejoined(HostPort server) {
         return server + " had errant transactions, and has not rejoined";
     }
@@ -104,5 +100,9 @@ public final class ConditionText {
 
     public static String rival(HostPort server) {
         return server + " is writable, but is not the published master";
+    }
+
+    public static String failoverRefused(String condition, String blocker) {
+        return condition + ". A manual failover is blocked: " + blocker;
     }
 }

@@ -170,4 +170,11 @@ public final class ServerClauses {
     public static String errant(GtidSet errant) {
         return "has errant transactions: " + errant;
     }
+
+    /** @param errant empty if they are not known */
+    public static String diverged(HostPort master, GtidSet errant) {
+        return errant.isEmpty()
+                ? "has transactions that " + master + " lacks"
+                : "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
+    }
 }

@@ -39,4 +39,8 @@ public record ActiveCondition(
     public ActiveCondition withCommand(String next) {
         return new ActiveCondition(kind, server, severity, message, next, since);
     }
+
+    public ActiveCondition withMessage(String next) {
+        return new ActiveCondition(kind, server, severity, next, command, since);
+    }
 }

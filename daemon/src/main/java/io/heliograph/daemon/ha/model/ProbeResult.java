@@ -91,6 +91,17 @@ public record ProbeResult(
         return without(state, note.substring(0, Math.min(note.length(), MAX_NOTE)));
     }
 
+    /** The probe that has led to this result. */
+    public Outcome<ServerStatus> toOutcome() {
+        return switch (state) {
+            case REACHABLE -> Outcome.ok(server);
+            case UNREACHABLE -> Outcome.failed(Outcome.State.UNREACHABLE, note);
+            case REFUSING -> Outcome.failed(Outcome.State.REFUSED, note);
+            case FAILED, OTHER_IDENTITY -> Outcome.failed(Outcome.State.ERROR, note);
+            case NOT_PROBED -> Outcome.failed(Outcome.State.NOT_SENT, note);
+        };
+    }
+
     /** The result for a second address of a server. Its {@link #source} is the canonical address. */
     public static ProbeResult alias(HostPort same, boolean writable) {
         return of(State.NOT_PROBED, writable, same, false, "is the same server as " + same);

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a cluster can fail over automatically. For a live master, the result is the forecast that operators see; for a dead one,
@@ -33,6 +34,7 @@ import java.util.stream.Stream;
  * @param millis the wall clock, for pauses, maintenance and the cooldown
  * @param hasHook whether a pre-failover hook runs first, and so fences the master
  * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
+ * @param isMasterDead whether the nodes and the replicas agree on that. This node's own probes do not justify offering a forced failover
  */
 public record Assessment(
         RegisteredCluster cluster,
@@ -44,7 +46,8 @@ public record Assessment(
         long pausedUntil,
         long millis,
         boolean hasHook,
-        boolean hasLostSemiSync) {
+        boolean hasLostSemiSync,
+        boolean isMasterDead) {
 
     public Readiness readiness() {
         Candidates candidates = Candidates.forReadiness(cluster, view, observations, millis);
@@ -119,13 +122,14 @@ public record Assessment(
             blockers.add(new Blocker(Blocker.Kind.WAITING, ReadinessText.REPARENT_RUNNING));
         }
         if (hasLostSemiSync && cluster.roles().isProtected()) {
-            blockers.add(unprotected(cluster, isMasterAlive()));
+            blockers.add(unprotected(cluster, forceFailover(null)));
         }
 
         pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
         protectionOfMaster(cluster, millis).stream()
-                .map(blocker ->
-                        blocker.kind() == Blocker.Kind.UNPROTECTED ? unprotected(cluster, isMasterAlive()) : blocker)
+                .map(blocker -> blocker.kind() == Blocker.Kind.UNPROTECTED
+                        ? unprotected(cluster, forceFailover(null))
+                        : blocker)
                 .forEach(blockers::add);
         return blockers;
     }
@@ -155,7 +159,7 @@ public record Assessment(
         boolean reliesOnAcks = cluster.policy().isLossless()
                 || (running != null && running.semiSync().requiredAcks() > 0);
         if (reliesOnAcks && !cluster.roles().isProtected()) {
-            blockers.add(unprotected(cluster, false));
+            blockers.add(unprotected(cluster, Commands.forceFailover(cluster.alias(), null)));
         }
         if (cluster.isInMaintenance(master, millis)) {
             blockers.add(new Blocker(
@@ -174,7 +178,7 @@ public record Assessment(
         return blockers;
     }
 
-    private static Blocker unprotected(RegisteredCluster cluster, boolean isMasterAlive) {
+    private static Blocker unprotected(RegisteredCluster cluster, String command) {
         HostPort master = cluster.master().address();
         return new Blocker(
                 Blocker.Kind.UNPROTECTED,
@@ -182,7 +186,7 @@ public record Assessment(
                 cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
                         ? ReadinessText.committingAlone(master)
                         : ReadinessText.unprotected(master),
-                isMasterAlive ? "" : Commands.forceFailover(cluster.alias(), null));
+                command);
     }
 
     /** Returns the cluster as it will be when the replicas in maintenance have left the semi-sync set; for forecasts only. */
@@ -207,9 +211,7 @@ public record Assessment(
                     String command =
                             kind == Blocker.Kind.MAINTENANCE && each.blockers().size() == 1
                                     ? Commands.endMaintenance(server)
-                                    : isMasterAlive() || !candidates.canBeForced(server)
-                                            ? ""
-                                            : Commands.forceFailover(cluster.alias(), server);
+                                    : candidates.canBeForced(server) ? forceFailover(server) : "";
                     return new Blocker(kind, server, ReadinessText.noCandidate(each.message()), command);
                 })
                 .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
@@ -270,7 +272,7 @@ public record Assessment(
                 best,
                 ReadinessText.exceedsMaxDataLoss(
                         cause, DataLoss.seconds(cluster.policy().maxDataLossMillis())),
-                isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), best));
+                forceFailover(best));
     }
 
     // ---- whether the replicas confirm that the master is dead, or could
@@ -317,7 +319,7 @@ public record Assessment(
     }
 
     private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
-        String command = isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), null);
+        String command = forceFailover(null);
         if (!at(server).isReachable()) {
             boolean needsDeclaration =
                     needsVerification && isMasterAlive() && needsDeclaration(cluster, server, at(server));
@@ -351,7 +353,7 @@ public record Assessment(
                     Blocker.Kind.PROBE_FAILED,
                     vanished.get(0),
                     ReadinessText.possiblePartition(vanished.get(0), isMasterAlive()),
-                    isMasterAlive() ? "" : Commands.forceFailover(cluster.alias(), null)));
+                    forceFailover(null)));
         }
         return counted.stream()
                 .flatMap(server -> stillConnected(server).stream())
@@ -379,10 +381,7 @@ public record Assessment(
                         || !cluster.policy().isAutomatic()
                 ? Optional.empty()
                 : Optional.of(new Blocker(
-                        Blocker.Kind.UNFENCED,
-                        master(),
-                        ReadinessText.unfenced(master()),
-                        Commands.forceFailover(cluster.alias(), null)));
+                        Blocker.Kind.UNFENCED, master(), ReadinessText.unfenced(master()), forceFailover(null)));
     }
 
     private boolean isDirectOrDetached(HostPort server) {
@@ -513,6 +512,11 @@ public record Assessment(
     private String stoppingBlocksWrites(HostPort server) {
         return ReadinessText.stoppingBlocksWrites(
                 server, cluster.policy().isStrict(), SemiSyncSet.ACK_TIMEOUT.toSeconds());
+    }
+
+    /** The command that overrides a blocker; empty unless the master is dead. */
+    private String forceFailover(@Nullable HostPort candidate) {
+        return isMasterDead ? Commands.forceFailover(cluster.alias(), candidate) : "";
     }
 
     private HostPort master() {

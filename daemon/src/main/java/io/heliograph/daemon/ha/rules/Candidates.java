@@ -183,7 +183,12 @@ public final class Candidates {
             return;
         }
         for (Candidate each : all()) {
-            if (each.blockers().stream().map(Blocker::kind).allMatch(ONLY_WHILE_MASTER_LIVES::contains)) {
+            // once the master is dead, every receiver is trying to connect
+            boolean isStarted = view.get(each.server()).server().isReplicating();
+            if (each.blockers().stream()
+                    .map(Blocker::kind)
+                    .allMatch(kind -> ONLY_WHILE_MASTER_LIVES.contains(kind)
+                            || (isStarted && kind == Kind.REPLICATION_STOPPED))) {
                 lastResorts.add(each);
                 replicas.put(each.server(), new Candidate(each.server(), List.of(), each.condition()));
             }
@@ -321,6 +326,7 @@ public final class Candidates {
                 .filter(server -> !server.equals(master)
                         || (cluster.policy().maxDataLossMillis() == 0
                                 && cluster.roles().protection() != RoleState.Protection.COMMITTING_ALONE))
+                .filter(server -> server.equals(master) || view.get(server).source() != null)
                 .flatMap(server -> view.get(server).server().failoverWarnings().stream()
                         .map(text -> new Candidate(
                                 server,
@@ -519,6 +525,13 @@ public final class Candidates {
                     Kind.ERRANT_TRANSACTIONS,
                     ServerClauses.errantWithRemedy(probe.errant()),
                     Condition.ERRANT_TRANSACTIONS));
+        }
+        GtidSet missing = ErrantTransactions.missingOnMaster(cluster, server, view);
+        if (!missing.isEmpty() || (probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT))) {
+            // what only the log knows gets its condition from Diagnosis
+            Condition condition =
+                    missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
+            return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));
         }
         GtidSet skipped = ErrantTransactions.skipped(probe, view);
         return skipped.isEmpty()

@@ -10,8 +10,10 @@ import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.net.HostPort;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Diagnoses a cluster whose published master stays: the one {@link Condition} that matters most for the master and its rivals. */
@@ -61,22 +63,33 @@ final class ClusterHealth {
         if (status.blockedWrites() != null) {
             return about(Condition.WRITES_BLOCKED, published, ServerClauses.writesBlocked(status.blockedWrites()));
         }
-        for (HostPort rival : rivals) {
-            if (view.get(rival).server().executed().isUnrelatedTo(status.executed())) {
-                return about(Condition.ERRANT_TRANSACTIONS, rival, ServerClauses.WRITABLE_WITH_UNRELATED_DATA);
-            }
-        }
-        if (!rivals.isEmpty()) {
-            return about(Condition.SPLIT_BRAIN, rivals.get(0), ServerClauses.splitBrain(published));
-        }
-        if (!writable.isEmpty()) {
-            return about(Condition.WRITABLE_REPLICA, writable.iterator().next(), ServerClauses.WRITABLE_REPLICA);
+        Optional<Verdict> second = Stream.concat(rivals.stream(), writable.stream())
+                .flatMap(server -> ofOtherWritable(server, published, view).stream())
+                .min(Comparator.comparing(verdict -> verdict.condition() != Condition.ERRANT_TRANSACTIONS));
+        if (second.isPresent()) {
+            return second.get();
         }
         if (!view.hasRunningReplica(published)) {
             return Verdict.keep(Condition.NO_REPLICA);
         }
         boolean hasFailedProbe = members.anyOther(server -> view.get(server).state() == State.FAILED);
         return Verdict.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
+    }
+
+    /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
+    static Optional<Verdict> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        if (server.equals(published) || !probe.writable()) {
+            return Optional.empty();
+        } else if (view.rootOf(server, published).equals(published)) {
+            return Optional.of(about(Condition.WRITABLE_REPLICA, server, ServerClauses.WRITABLE_REPLICA));
+        }
+        return Optional.of(
+                probe.server()
+                                .executed()
+                                .isUnrelatedTo(view.get(published).server().executed())
+                        ? about(Condition.ERRANT_TRANSACTIONS, server, ServerClauses.WRITABLE_WITH_UNRELATED_DATA)
+                        : about(Condition.SPLIT_BRAIN, server, ServerClauses.splitBrain(published)));
     }
 
     private Verdict conditionWithoutWritableMaster(List<HostPort> rivals) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,9 +54,11 @@ public record Conditions(
 
     /**
      * @param before the cluster's last status, which tells since when each condition has lasted
+     * @param checkCommand see {@link FailoverOffer#check}; called only for a condition that has a command
      */
-    public ClusterStatus status(ClusterStatus before, Instant now) {
+    public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> checkCommand) {
         List<ActiveCondition> conditions = list().stream()
+                .map(each -> each.command().isEmpty() ? each : checkCommand.apply(each))
                 .map(each -> each.command().isEmpty() ? each.withCommand(Commands.show(cluster.alias())) : each)
                 .map(each -> each.withSince(before.conditions().stream()
                         .filter(each::isSameAs)
@@ -140,6 +143,9 @@ public record Conditions(
     /** With automatic failover, the advice is what the leader does, or why it does nothing. */
     private Optional<ActiveCondition> ofMaster() {
         Condition seen = diagnosis.verdict().condition();
+        if (seen == Condition.MASTER_READ_ONLY && cluster.isChangingMaster() && !cluster.isDemoting()) {
+            return Optional.of(new ActiveCondition(seen, null, ConditionText.BEING_PROMOTED, ""));
+        }
         Optional<ActiveCondition> held = blockerOfMaster()
                 .map(blocker -> blocked(
                         seen,

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -19,8 +20,10 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,7 +158,8 @@ public record Diagnosis(
     private static Optional<ActiveCondition> faultOf(
             HostPort server, RegisteredCluster cluster, ClusterView view, Candidates candidates, long millis) {
         boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
-        return divergence(server, cluster, view)
+        return ClusterHealth.ofOtherWritable(server, cluster.master().address(), view)
+                .or(() -> divergence(server, cluster, view))
                 .or(() -> candidates
                         .faultOf(server)
                         .map(fault -> new Verdict(
@@ -166,9 +170,9 @@ public record Diagnosis(
                 .map(verdict -> explain(cluster, verdict, view, millis));
     }
 
-    /** For a server that could not be repointed, because it has errant transactions; empty once it has rejoined. */
+    /** For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the consequences. */
     private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
-        if (!cluster.roles().has(server, Flag.ERRANT)) {
+        if (!cluster.roles().has(server, Flag.ERRANT) && !isDetachedAndAhead(server, cluster, view)) {
             return Optional.empty();
         }
         HostPort master = cluster.master().address();
@@ -185,10 +189,19 @@ public record Diagnosis(
         if (!isKnown && hasRejoined) {
             return Optional.empty();
         }
-        String detail = isKnown
-                ? ConditionText.diverged(server, errant.sizeText(), master, errant)
-                : ConditionText.notRejoined(server);
+        String detail =
+                isKnown ? server + " " + ServerClauses.diverged(master, errant) : ConditionText.notRejoined(server);
         return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
+    }
+
+    private static boolean isDetachedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        return !probe.isConnected()
+                && !probe.server()
+                        .executed()
+                        .isUnrelatedTo(
+                                view.get(cluster.master().address()).server().executed())
+                && !ErrantTransactions.missingOnMaster(cluster, server, view).isEmpty();
     }
 
     private static ActiveCondition explain(RegisteredCluster cluster, Verdict verdict, ClusterView view, long millis) {
@@ -204,6 +217,15 @@ public record Diagnosis(
             boolean leadsAway =
                     condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
             return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
+        }
+        boolean isDetached = (condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS)
+                && view.isReachable(server)
+                && view.get(server).source() == null;
+        if (isDetached
+                && !cluster.roles().has(server, Flag.NEEDS_PURGED)
+                && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
+            return explainRejoin(cluster, verdict, server, view);
         }
         String advice = Advice.text(condition, alias, server);
         if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
@@ -233,9 +255,7 @@ public record Diagnosis(
             case MASTER_READ_ONLY -> isMySql && !status.sources().isEmpty()
                     ? Commands.detachAndMakeWritable(server)
                     : usual;
-            case REPLICATION_STOPPED, ERRANT_TRANSACTIONS -> isMySql && mayRejoin(cluster, server, view)
-                    ? Commands.rejoin(alias, server)
-                    : "";
+
             default -> usual;
         };
     }
@@ -249,9 +269,16 @@ public record Diagnosis(
                 : Commands.disableSemiSync(master, status);
     }
 
-    private static boolean mayRejoin(RegisteredCluster cluster, HostPort server, ClusterView view) {
-        return view.get(server).source() == null
-                && !cluster.roles().has(server, Flag.REJOIN)
-                && RejoinCheck.blocker(cluster, view, server).isEmpty();
+    /** For a server without a source whose GTID set allows it to rejoin. */
+    private static ActiveCondition explainRejoin(
+            RegisteredCluster cluster, Verdict verdict, HostPort server, ClusterView view) {
+        Map<HostPort, ServerStatus> statuses = view.reachable().stream()
+                .collect(Collectors.toMap(each -> each, each -> view.get(each).server()));
+        if (Replicas.hasChangedIdentity(cluster, server, statuses)) {
+            return shown(verdict, Advice.acceptBeforeRejoin(cluster.alias(), server), "");
+        }
+        return cluster.roles().has(server, Flag.REJOIN)
+                ? shown(verdict, Advice.REJOIN_IS_PENDING, "")
+                : shown(verdict, Advice.rejoin(cluster.alias(), server), Commands.rejoin(cluster.alias(), server));
     }
 }

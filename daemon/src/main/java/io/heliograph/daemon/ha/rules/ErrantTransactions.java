@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -22,11 +24,15 @@ public final class ErrantTransactions {
      */
     public static ClusterView mark(RegisteredCluster cluster, ClusterView view) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
+        HostPort master = cluster.master().address();
         ClusterView direct = view.map((server, probe) -> {
             if (probe.server().sources().isEmpty() || monitoring.kind() != Monitoring.Kind.MYSQL) {
                 return probe;
             }
             GtidSet errant = uniqueTo(probe.server().originated(), server, view);
+            if (!errant.isEmpty() && !server.equals(master)) {
+                errant = errant.subtract(view.get(master).history().written().executed()); // it may have died since
+            }
             for (KnownServer known : monitoring.known()) {
                 // use the GTID sets in the Raft log too, because a server may be down
                 errant = known.server().equals(server) || errant.isEmpty()
@@ -35,16 +41,52 @@ public final class ErrantTransactions {
             }
             return probe.with(errant);
         });
-        return direct.map((server, probe) -> probe.with(withInherited(server, direct)));
+        return direct.map((server, probe) -> probe.with(withInherited(server, master, direct)));
+    }
+
+    /**
+     * The transactions of a read-only server that the master lacks, wherever they originated: an old master's, for example. Unlike {@link
+     * ProbeResult#errant}, this needs a writable master, and is empty without one. {@link RoleState.Flag#ERRANT} keeps the result beyond its death.
+     */
+    public static GtidSet missingOnMaster(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        ServerStatus status = probe.server();
+        ServerStatus master = view.get(cluster.master().address()).server();
+        boolean hasOutsideSource = status.sources().size() > 1
+                || (probe.source() != null && !view.servers().containsKey(probe.source()));
+        if (cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL
+                || !master.isWritable()
+                || !master.sources().isEmpty()
+                || probe.writable()
+                || hasOutsideSource
+                || (probe.isConnected() && !Flavor.ofId(master.id()).servesDivergedReplicas())) {
+            return GtidSet.NONE;
+        }
+        GtidSet missing = status.errantComparedTo(master);
+        if (missing.isEmpty() || !probe.isConnected()) {
+            return missing;
+        }
+        // Since its last probe, the master can have committed GTIDs from outside the cluster, as during an import.
+        // Those count only if the replica did not get them from its source, which other nodes' probes do not show.
+        boolean isRelayLogKnown = view.basis() != ClusterView.Basis.MAJORITY
+                && !status.sources().isEmpty()
+                && status.replicationBlockers().isEmpty();
+        GtidSet notReceived =
+                isRelayLogKnown ? missing.subtract(status.sources().get(0).retrieved()) : GtidSet.NONE;
+        return view.results()
+                .map(other ->
+                        other.isReachable() ? other.server() : other.history().written())
+                .map(other -> missing.of(other.id()))
+                .reduce(notReceived, GtidSet::union);
     }
 
     /** A replica inherits the errant transactions that it has received from its intermediate masters. */
-    private static GtidSet withInherited(HostPort server, ClusterView direct) {
+    private static GtidSet withInherited(HostPort server, HostPort master, ClusterView direct) {
         ProbeResult probe = direct.get(server);
         GtidSet errant = probe.errant();
         Set<HostPort> path = new HashSet<>(Set.of(server));
         HostPort source = probe.source();
-        while (source != null && path.add(source)) {
+        while (source != null && !source.equals(master) && path.add(source)) {
             ProbeResult upstream = direct.get(source);
             GtidSet missing = upstream.errant().subtract(probe.server().retrieved());
             errant = errant.union(upstream.errant().subtract(missing));

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
@@ -66,7 +67,7 @@ final class Failover {
         this.replicas = round.candidates();
         this.members = Stream.concat(
                         Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
-                        replicas.belowMaster().stream())
+                        replicas.belowMaster().stream().filter(server -> !hasLeftWithErrantTransactions(server)))
                 .toList();
         this.candidates = withoutDrawbacks(replicas.eligible());
         this.donors = Stream.concat(
@@ -449,7 +450,9 @@ final class Failover {
                 || (stalled.compareTo(BLOCKED_APPLIER_DELAY) < 0 && !round.hasTakenLongerThan(Attempt.TIMEOUT));
         boolean isReceived = mayLoseData()
                 ? isWithinLossLimit(server)
-                : reachableReplicas().allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
+                : reachableReplicas()
+                        .filter(other -> !hasLeftWithErrantTransactions(other))
+                        .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
         return isDrainedOrProgressing && isReceived;
     }
 
@@ -518,6 +521,12 @@ final class Failover {
         return semiSyncReplicas().stream()
                 .allMatch(
                         server -> round.isReachable(server) && Replicas.isVerified(cluster, server, round.at(server)));
+    }
+
+    /** No candidate can catch up with such a replica, and none has to: it is not in the semi-sync set. */
+    private boolean hasLeftWithErrantTransactions(HostPort server) {
+        return cluster.roles().has(server, RoleState.Flag.ERRANT)
+                && !cluster.roles().has(server, RoleState.Flag.MEMBER);
     }
 
     private Stream<HostPort> reachableReplicas() {

@@ -65,7 +65,7 @@ public final class Preflight {
         this.monitored = cluster.monitoring().orElseThrow().servers();
         this.from = cluster.master().address();
         this.statuses = Outcome.successes(outcomes);
-        this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes);
+        this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes, probedMaster);
         this.candidates = candidatesFor(request.withCandidate(null));
         this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
         check(candidate);

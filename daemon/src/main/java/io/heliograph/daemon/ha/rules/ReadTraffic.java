@@ -34,11 +34,12 @@ public final class ReadTraffic {
                     server, Blocker.until(cluster.restrictions().pausedUntil(server)));
         }
         ClusterView view = ErrantTransactions.mark(cluster, probes);
+        Candidates replicas = Candidates.forSwitchover(cluster, view, millis);
         Set<HostPort> path = new HashSet<>();
         HostPort current = server;
         while (path.add(current)) {
             ProbeResult probe = view.get(current);
-            String problem = problem(probe, view, maxLagMillis);
+            String problem = problem(probe, replicas.has(current, Blocker.Kind.ERRANT_TRANSACTIONS), maxLagMillis);
             if (!problem.isEmpty()) {
                 return ConditionText.unfitForReads(current.equals(server), current, problem);
             }
@@ -50,7 +51,7 @@ public final class ReadTraffic {
         return ConditionText.notBelowMaster(server, master);
     }
 
-    private static String problem(ProbeResult probe, ClusterView view, long maxLagMillis) {
+    private static String problem(ProbeResult probe, boolean hasDiverged, long maxLagMillis) {
         if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
             return ServerClauses.NOT_PROBED_RECENTLY;
         }
@@ -60,8 +61,7 @@ public final class ReadTraffic {
         if (probe.source() == null || !probe.receiving() || !probe.server().isReplicating()) {
             return ServerClauses.NOT_REPLICATING;
         }
-        if (!probe.errant().isEmpty()
-                || !ErrantTransactions.skipped(probe, view).isEmpty()) {
+        if (hasDiverged) {
             return ServerClauses.ERRANT_OR_SKIPPED;
         }
         int lag = probe.server().lagSeconds();

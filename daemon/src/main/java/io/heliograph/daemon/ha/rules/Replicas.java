@@ -36,12 +36,14 @@ public final class Replicas {
      * Converts direct reads to a view, with errant transactions.
      *
      * @param outcomes by server; one that has none has not responded in time
+     * @param probedMaster the last periodic probe of the master, whose history says what a dead one had; null if there is none
      */
     public static ClusterView view(
             RegisteredCluster cluster,
             ClusterView.Basis basis,
             ServerNames names,
-            Map<HostPort, Outcome<ServerStatus>> outcomes) {
+            Map<HostPort, Outcome<ServerStatus>> outcomes,
+            @Nullable ProbeResult probedMaster) {
         List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
         Map<HostPort, ServerStatus> statuses = Outcome.successes(outcomes);
         Map<HostPort, ProbeResult> results = new HashMap<>();
@@ -56,6 +58,9 @@ public final class Replicas {
             } else {
                 results.put(server, names.observe(server, status));
             }
+        }
+        if (probedMaster != null) {
+            results.computeIfPresent(cluster.master().address(), (master, read) -> read.with(probedMaster.history()));
         }
         return ErrantTransactions.mark(cluster, ClusterView.of(basis, servers, results));
     }

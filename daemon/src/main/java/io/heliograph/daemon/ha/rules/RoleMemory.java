@@ -74,6 +74,9 @@ public final class RoleMemory {
 
     private Work work = new Work();
 
+    /** The replicas that had enabled scheduled events when those were last read. */
+    private final Set<HostPort> runningEvents = new HashSet<>();
+
     /** The master has too few semi-sync replicas, or commits wait while its {@link #position} stands still. */
     private Streak lacksAcks = new Streak();
 
@@ -183,6 +186,8 @@ public final class RoleMemory {
             // the claim cannot have changed: no round reads a server while an operation runs on it
             work.marker = (GtidSet) value;
             work.markerHungAt = outcome == Outcome.State.ERROR ? result.received() : null;
+        } else if (operation instanceof Operation.DisableEvents) {
+            runningEvents.remove(server); // after a failure, the next read finds them again
         } else if (value == null) {
             return;
         } else if (operation instanceof Operation.Repoint repoint) {
@@ -214,6 +219,14 @@ public final class RoleMemory {
     /** @param events those that the operator had disabled on the old master, as {@code schema.name} */
     public void setDisabledEvents(Set<String> events) {
         work.disabledEvents = events;
+    }
+
+    public void setRunsEvents(HostPort replica, boolean runsEvents) {
+        if (runsEvents) {
+            runningEvents.add(replica);
+        } else {
+            runningEvents.remove(replica);
+        }
     }
 
     // ---- the master
@@ -266,6 +279,10 @@ public final class RoleMemory {
     /** Whether this leader has started the receiver. It may have ended again, with an error or by the operator's hand. */
     boolean hasStartedReceiver(HostPort server) {
         return work.startedReceivers.contains(server);
+    }
+
+    boolean runsEvents(HostPort server) {
+        return runningEvents.contains(server);
     }
 
     boolean hasStartedApplier(HostPort server) {

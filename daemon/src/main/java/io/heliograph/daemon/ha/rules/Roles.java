@@ -208,6 +208,9 @@ public final class Roles {
     /** Sets or clears {@link Flag#REJOIN}, which stands for any pending repointing: of an old master, a replica or an orphan. */
     private RoleState withRejoin(RoleState next, HostPort server) {
         if (!next.has(server, Flag.REJOIN)) {
+            if (Replicas.isDownstreamOf(server, master, view) && hasErrantTransactionsOfOthers(server)) {
+                return next.with(server, Flag.ERRANT);
+            }
             if (at(server).isConnected() && master.equals(Replicas.topOf(server, view)) && !hasDiverged(server)) {
                 return next.without(server, Flag.ERRANT, Flag.REPLACED, Flag.UNFENCED); // the operator has attached it
             }
@@ -343,7 +346,8 @@ public final class Roles {
                 () -> configure(server),
                 () -> startThreads(server),
                 () -> restartEndedReceiver(server),
-                () -> makeReadOnly(server));
+                () -> makeReadOnly(server),
+                () -> disableEvents(server));
     }
 
     private List<Action> rejoin(HostPort server) {
@@ -446,6 +450,7 @@ public final class Roles {
                     case UNCHANGED -> false;
                 };
         boolean setsTimeouts = ownsSettings(server)
+                && (replica.receiving() || view.isReachable(replica.source()))
                 && status.canSetTimeouts()
                 && status.hasSlowTimeouts()
                 && semiSync.canSpare(current, server);
@@ -493,6 +498,13 @@ public final class Roles {
                         && replica.server().isReplicating()
                         && !replica.server().isReadOnlyForAll()
                 ? Round.run(server, new Operation.SetReadOnly())
+                : List.of();
+    }
+
+    /** An event with a privileged definer writes despite {@code read_only}, and so creates errant transactions. */
+    private List<Action> disableEvents(HostPort server) {
+        return memory.runsEvents(server) && ownsSettings(server) && at(server).receiving()
+                ? Round.run(server, new Operation.DisableEvents())
                 : List.of();
     }
 
@@ -576,6 +588,11 @@ public final class Roles {
             needed = needed.subtract(needed.of(source.id()));
         }
         return !source.executed().contains(needed);
+    }
+
+    /** A failover recognizes a replica's own errant transactions. Without the log, it would take any others for the dead master's. */
+    private boolean hasErrantTransactionsOfOthers(HostPort server) {
+        return !at(server).errant().contains(ErrantTransactions.missingOnMaster(cluster, server, view));
     }
 
     private List<HostPort> replicas() {

@@ -127,6 +127,11 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(server, admin -> admin::disabledEvents);
     }
 
+    /** Carries out {@link Call.ReadEnabledEvents}, on a connection of its own. */
+    public Outcome<Set<String>> enabledEvents(HostPort server) {
+        return withoutLock(server, admin -> admin::enabledEvents);
+    }
+
     /** Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. */
     public Outcome<MissingPrivileges> missingPrivileges(HostPort server) {
         return withoutLock(server, admin -> () -> {

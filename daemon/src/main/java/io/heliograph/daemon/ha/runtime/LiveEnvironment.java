@@ -219,6 +219,8 @@ final class LiveEnvironment implements AutoCloseable {
                     () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
         } else if (call instanceof Call.ReadMissingPrivileges read) {
             onServer(id, read.server(), () -> admins.missingPrivileges(read.server()));
+        } else if (call instanceof Call.ReadEnabledEvents read) {
+            onServer(id, read.server(), () -> admins.enabledEvents(read.server()));
         } else if (call instanceof Call.ReadPurged read) {
             onServer(id, read.server(), () -> admins.purged(read.server()));
         } else if (call instanceof Call.TestReplicationLogin test) {

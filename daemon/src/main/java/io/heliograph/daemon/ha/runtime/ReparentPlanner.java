@@ -199,7 +199,11 @@ public final class ReparentPlanner {
 
     private ClusterView view(RegisteredCluster cluster, PreflightServers servers) {
         return Replicas.view(
-                cluster, ClusterView.Basis.PREFLIGHT, topology.names(cluster, servers.statuses()), servers.outcomes());
+                cluster,
+                ClusterView.Basis.PREFLIGHT,
+                topology.names(cluster, servers.statuses()),
+                servers.outcomes(),
+                null);
     }
 
     private static Plan blocked(RegisteredCluster cluster, Kind kind, String message) {

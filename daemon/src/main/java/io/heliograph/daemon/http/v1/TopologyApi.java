@@ -208,7 +208,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
                 || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return null;
         } else if (probe.source() != null) {
-            return probe.errant();
+            return probe.errant().union(ErrantTransactions.missingOnMaster(cluster, server, view));
         }
         // during a reparent, the new master's last probe can predate the old master's last transactions
         return master.writable() && !cluster.isReparenting() ? probe.server().errantComparedTo(master.server()) : null;

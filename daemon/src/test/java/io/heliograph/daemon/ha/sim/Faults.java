@@ -135,7 +135,7 @@ final class Faults {
         SimServer server = any(sim.servers.all());
         SimServer twin =
                 any(sim.servers.all().stream().filter(each -> each != server).toList());
-        if (server != sim.master() && server.isRunning() && !twin.hasJustStarted()) {
+        if (server != sim.master() && server.isRunning()) {
             int own = server.backUp().id();
             sim.trace("FAULT: " + server + " restarts with the id of " + twin);
             server.restartWithIdOf(twin);
@@ -269,7 +269,9 @@ final class Faults {
 
     private void writeErrant(SimServer server) {
         if (server.source() != null && server != sim.master() && !sim.cluster().isReparenting()) {
-            server.writeAsAdmin(transaction -> {});
+            if (server.writeAsAdmin(transaction -> {}) && server.hasTwin()) {
+                sim.safety.onWriteWithDuplicateId();
+            }
         }
     }
 
@@ -296,6 +298,7 @@ final class Faults {
         return now(server::stopReplication, () -> {
             if (server.isRunning() && !sim.cluster().isDemoting()) {
                 server.startReplication();
+                sim.safety.onStartedByOperator(server);
             } else {
                 sim.operator.mustTidy = true;
             }

@@ -65,6 +65,9 @@ final class Liveness {
     /** A replica that Heliograph has never repointed retries its connection once a minute. */
     private static final long CONVERGENCE_MILLIS = 70_000;
 
+    /** The operator gives the leader this long to rejoin a server that has returned. */
+    private static final long REJOIN_MILLIS = 5_000;
+
     private static final int MAX_COMMANDS = 5;
 
     private final Simulation sim;
@@ -120,6 +123,11 @@ final class Liveness {
         SimServer old = sim.master();
         SimServer candidate = sim.servers.get(ready.candidate());
         long term = sim.log.term();
+        // a maintenance can expire during the failover delay; S4 checks that it has
+        List<SimServer> inMaintenance = sim.servers.all().stream()
+                .filter(each -> sim.cluster()
+                        .isInMaintenance(each.address(), sim.leader().wallMillis()))
+                .toList();
         sim.trace("L1: " + ready);
         failMaster.run();
         boolean blocksWrites = warns(ready, "writes would block");
@@ -143,7 +151,7 @@ final class Liveness {
             return true;
         }
         sim.check(
-                ready.candidates().contains(sim.master().address()),
+                ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
         sim.check(
                 candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
@@ -218,7 +226,7 @@ final class Liveness {
             sim.check(!status.conditions().isEmpty(), "L2: the cluster is not protected, and all is said to be well");
             sim.check(commands < MAX_COMMANDS, "L2: the operator cannot get the cluster protected: " + status);
             namedServers(status).forEach(repair);
-            if (!sim.operator.follow(status)) {
+            if (!sim.runUntil(isProtected, REJOIN_MILLIS) && !sim.operator.follow(sim.status())) {
                 sim.operator.repairServers();
             }
         }

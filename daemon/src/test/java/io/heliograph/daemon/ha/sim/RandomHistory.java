@@ -36,6 +36,7 @@ final class RandomHistory {
         sim = new Simulation(seed, setup);
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
+        sim.every(Warnings.CHECK_MILLIS, new Warnings(sim)::check);
     }
 
     Simulation simulation() {
@@ -130,6 +131,7 @@ final class RandomHistory {
             }
             repair();
             liveness.checkConvergence();
+            sim.operator.mustTidy = false;
         }
         sim.safety.checkFinalMaster();
         return this;

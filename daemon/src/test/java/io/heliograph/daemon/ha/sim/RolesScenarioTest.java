@@ -174,9 +174,48 @@ class RolesScenarioTest extends Scenario {
 
         db2.restart(true);
 
-        assertThat(last.missingOn(db2)).isNotEmpty();
-        expectMaster(last);
+        List<SimServer.Transaction> truncated = last.missingOn(db2);
+        sim.expect("a replica takes over", Liveness.FAILOVER_MILLIS, () -> sim.master() != db2 && liveness.isServed());
+        assertThat(truncated).isNotEmpty().allMatch(sim.master()::has);
         assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_has_transactions_that_a_failover_lost_then_it_is_errant_and_blocks_no_failover(String version) {
+        start(Setup.semiSync(version, 4).timing(1_400, 0));
+        Runnable heal = sim.network.isolateDataCentre(0);
+        sim.run(8_000);
+        db1.powerOff();
+        heliograph("failover orders --force --candidate " + db2.address());
+        expectMaster(db2);
+        expectCompletion();
+        last.changeSource(db2);
+        last.startReplication();
+        heal.run();
+        sim.operator.prefer(last);
+        sim.expect("db4 is errant", 15_000, () -> has(last, Flag.ERRANT) && !has(last, Flag.MEMBER));
+        sim.run(3_000);
+        assertThat(ready().candidates()).containsExactly(sim.db(3).address());
+
+        db2.kill();
+
+        expectMaster(sim.db(3));
+    }
+
+    @Test
+    void when_a_demoted_mariadb_master_has_applied_nothing_and_its_successor_dies_then_it_is_not_errant() {
+        start(Setup.asynchronous(MARIADB, 2));
+        db1.setApplierBlocked(true);
+        heliograph("switchover orders");
+        expectMaster(db2);
+        expectCompletion();
+
+        db2.kill();
+
+        expectPhase(Reparent.Phase.DEMOTING);
+        db1.setApplierBlocked(false);
+        expectMaster(db1);
     }
 
     // ---- purged binary logs
@@ -440,5 +479,35 @@ class RolesScenarioTest extends Scenario {
         assertThat(sim.cluster().roles().isProtected()).isFalse();
         heliograph("resume");
         expectProtectionBy(last);
+    }
+
+    @Test
+    void when_a_mariadb_replica_runs_a_scheduled_event_then_it_is_disabled_after_the_maintenance() {
+        Setup setup = Setup.semiSync(MARIADB, 4);
+        setup.hasEvents = true;
+        failOver(setup);
+        sim.operator.pause(last, HOUR);
+        last.alterEvent("shop.purge", true, true);
+        sim.expectAlways(
+                "the event stays enabled", 70_000, () -> !last.enabledEvents().isEmpty());
+
+        sim.operator.pause(last, 0);
+
+        sim.expect("the event is disabled", 5_000, () -> last.enabledEvents().isEmpty());
+        assertThat(db2.enabledEvents()).containsExactly("shop.purge");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_receiver_would_wait_a_minute_to_reconnect_then_its_retry_interval_is_shortened(String version) {
+        start(Setup.asynchronous(version, 3));
+        Runnable heal = cutFromMaster(last);
+        last.setConnectRetry(60_000);
+        last.reconnect();
+        sim.run(12_000);
+
+        heal.run();
+
+        sim.expect("it reconnects", 5_000, () -> last.replicatesFrom(db1));
     }
 }

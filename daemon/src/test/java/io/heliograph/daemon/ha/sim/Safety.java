@@ -26,37 +26,41 @@ import org.jspecify.annotations.Nullable;
  *   <dt>S2<dd>With semi-sync, no acknowledged write is lost. Otherwise no more than the limit, and the timeline reports the loss.
  *   <dt>S3<dd>Heliograph promotes no server that lacks transactions of a reachable writable server other than the old master, and demotes
  *       no server that an operator has promoted by hand and that is not published yet.
- *   <dt>S4<dd>During a pause it starts nothing, but a replaced master is fenced when it returns. A server in maintenance is neither
- *       replaced nor promoted.
+ *   <dt>S4<dd>Outside a reparent, it changes only what it owns. During a pause it starts no failover, but fences a replaced master. A
+ *       server in maintenance is neither replaced nor promoted.
  *   <dt>S5<dd>No wrong master is published, regardless of what promoted it. {@link Promotions} checks that for other tools.
  * </dl>
  *
- * <h2>Exemptions of the design</h2>
- *
- * S1 to S4 bind automatic actions. A manual or forced failover may lose writes, but must report that. With a loss limit, an isolated master that neither a hook nor a node fences may keep acknowledging writes; readiness must warn of that, and the timeline must report a loss.
- *
- * <h2>Further exemptions</h2>
+ * <h2>Exemptions, each with the warning that the product must show</h2>
  *
  * <ol>
- *   <li>The loss limit does not count the writes that a master acknowledges while no node of the quorum reaches it, even with a hook: no
- *       node can know of them, and the hook runs only after the master is considered dead.
+ *   <li>A manual or forced failover may lose writes. Its timeline must report the loss.
+ *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness must warn that nothing
+ *       can fence it.
+ *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches it. The timeline must
+ *       report a loss; its size is not checked.
+ *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes two servers, the earlier
+ *       one may be published, provided that it has every acknowledged write. {@link Warnings}: every other writable server has a condition.
+ *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked, with a condition.
+ *   <li>Replicas may skip the writes of a server that has the id of another one, if the operator promotes it or writes to it. {@link Warnings}:
+ *       such a server has a condition.
+ * </ol>
+ *
+ * <h2>What no node can know in time</h2>
+ *
+ * No warning is possible here. {@code docs/design/reconciler.md} lists these races.
+ *
+ * <ol>
  *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has {@link #FENCE_MILLIS} for
  *       that, counted while it leads, reaches the server, can log in, and no fault delays its statements.
- *   <li>After a restore, or a promotion or publication by hand, the operator is responsible for the replaced master.
- *   <li>Semi-sync does not protect the writes that a master acknowledged after the operator had turned it off there.
- *   <li>Heliograph cannot know of a promotion by hand that is less than {@link #NOTICE_MILLIS} old, or on a server that it cannot reach.
- *   <li>If the operator promotes two servers, the earlier one may be published, provided that it has every acknowledged write.
+ *   <li>A promotion by hand goes unnoticed for {@link #NOTICE_MILLIS}, and on a server that the leader cannot reach. That of a replaced master
+ *       which no leader has seen read-only cannot be told from its return.
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
  *       The server then counts as a replaced master.
- *   <li>During a pause, the leader still turns the ACKs of semi-sync replicas on and off: otherwise restarting the replicas would block
- *       every commit.
  *   <li>A node counts as able to fence the master after {@link #SELF_FENCE_MILLIS} in which it has reached it without a fault, has known
  *       neither a pause nor a maintenance, and has not seen its self-fence undone.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
- *   <li>If the operator promotes a server that has the id of another one, by hand or with {@code --force}, replicas may skip its writes.
- *       The condition and the blocker of a duplicate id say so.
- *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed. No warning says so.
- *   <li>A replaced master that the operator promotes by hand before any leader has seen it read-only is fenced.
+ *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone.
  * </ol>
  */
@@ -120,6 +124,7 @@ final class Safety {
     /** Judges S5 for a cluster that other tools manage; null for any other. */
     private @Nullable Promotions promotions;
 
+    private boolean hasReusedGtids;
     private long term;
     private int lostWrites;
 
@@ -134,6 +139,15 @@ final class Safety {
     /** The acknowledged writes that were lost under an exemption. */
     int lostWrites() {
         return lostWrites;
+    }
+
+    void onWriteWithDuplicateId() {
+        hasReusedGtids = true;
+    }
+
+    /** Whether the operator has let a server with a duplicate id commit, so that servers with equal GTID sets can have different data. */
+    boolean hasReusedGtids() {
+        return hasReusedGtids;
     }
 
     int keptWrites() {
@@ -155,9 +169,8 @@ final class Safety {
         }
         wasProtected = sim.cluster().roles().isProtected()
                 || (wasProtected && sim.cluster().policy().isStrict());
-        if (server == forced
-                && sim.servers.all().stream()
-                        .anyMatch(each -> each != server && each.id().equals(server.id()))) {
+        if (server == forced && server.hasTwin()) {
+            onWriteWithDuplicateId();
             return;
         }
         if (server == current()) {
@@ -388,6 +401,7 @@ final class Safety {
 
     /** The operator has made a server writable. */
     void onWritableByHand(SimServer server) {
+        stoppedByOperator.remove(server);
         if (server != sim.master()) {
             promotedByHandBefore = promotedByHand;
             promotedByHand = server;

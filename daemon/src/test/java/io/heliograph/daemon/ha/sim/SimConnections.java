@@ -144,6 +144,14 @@ final class SimConnections {
                 done);
     }
 
+    void readEnabledEvents(SimServer server, Consumer<Outcome<Set<String>>> done) {
+        query(
+                server.address(),
+                QUERY_TIMEOUT_MILLIS,
+                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.enabledEvents()),
+                done);
+    }
+
     void readMissingPrivileges(SimServer server, Consumer<Outcome<MissingPrivileges>> done) {
         query(
                 server.address(),

@@ -57,6 +57,9 @@ public final class SimExecution<T> {
             promote(promote);
         } else if (operation instanceof Operation.Repoint repoint) {
             repoint(repoint);
+        } else if (operation instanceof Operation.DisableEvents) {
+            add("disable the events", () -> server.enabledEvents()
+                    .forEach(event -> server.alterEvent(event, false, false)));
         } else if (operation instanceof Operation.SetReadOnly) {
             add("set read_only", server::beginReadOnly);
 
@@ -155,6 +158,10 @@ public final class SimExecution<T> {
                     () -> setVariables(repoint.acks(), setsTimeout));
         }
         add("change source to " + source, () -> {
+            if (server.isReceiverStarted() || server.isApplying()) {
+                fail(Outcome.State.ERROR, "replication is running (error 1198)");
+                return;
+            }
             server.changeSource(source);
             server.setConnectRetry(1_000);
             server.setHeartbeat(setsTimeout ? server.netTimeoutSeconds() / 2 : server.heartbeatSeconds());

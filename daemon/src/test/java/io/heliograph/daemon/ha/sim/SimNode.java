@@ -346,6 +346,8 @@ final class SimNode {
                 connections.readDisabledEvents(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadMissingPrivileges read) {
                 connections.readMissingPrivileges(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.ReadEnabledEvents read) {
+                connections.readEnabledEvents(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadPurged read) {
                 connections.readPurged(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.TestReplicationLogin test) {

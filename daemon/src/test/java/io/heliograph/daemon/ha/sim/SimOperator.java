@@ -46,6 +46,9 @@ final class SimOperator {
     /** The status does not offer this one as its command, because the operator is to check the server's data first. */
     private static final Pattern ACKNOWLEDGE = Pattern.compile("heliograph acknowledge orders --server \\S+");
 
+    /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
+    private static final long REPAIR_MILLIS = 3_000;
+
     private final Simulation sim;
 
     /** Whether the operator has taken over the servers, so that Heliograph does not promise to repoint them. */
@@ -139,7 +142,8 @@ final class SimOperator {
                 sim.cluster(),
                 ClusterView.Basis.PREFLIGHT,
                 sim.leader().ask(new Query.Names(sim.cluster(), Outcome.successes(outcomes))),
-                outcomes);
+                outcomes,
+                null);
     }
 
     private Map<HostPort, Outcome<ServerStatus>> probeAll() {
@@ -249,8 +253,20 @@ final class SimOperator {
         return words.contains(name) ? HostPort.parse(words.get(words.indexOf(name) + 1)) : null;
     }
 
+    /** Why the leader would refuse a failover or a rejoin now; empty if it would not, and for any other command. */
+    List<Blocker> dryRun(String command) {
+        List<String> words = List.of(command.split(" "));
+        if (command.startsWith("heliograph failover ")) {
+            return preflight(words).blockers();
+        }
+        return command.startsWith("heliograph rejoin ")
+                ? RejoinCheck.blocker(sim.cluster(), read(), HostPort.parse(words.get(3))).stream()
+                        .toList()
+                : List.of();
+    }
+
     /** The API's checks, on the leader. Those that need further queries, such as for privileges, always pass. */
-    private boolean reparent(List<String> words) {
+    private Preflight preflight(List<String> words) {
         SimNode node = sim.leader();
         RegisteredCluster cluster = sim.cluster();
         HostPort candidate = option(words, "--candidate");
@@ -273,12 +289,18 @@ final class SimOperator {
                     .get(Objects.requireNonNull(preflight.candidate()))
                     .purged());
         }
+        return preflight;
+    }
+
+    private boolean reparent(List<String> words) {
+        Preflight preflight = preflight(words);
         refusal = preflight.blockers();
         if (!refusal.isEmpty()) {
             sim.trace("refused: " + refusal.stream().map(Blocker::text).toList());
             return false;
         }
-        return commit(new Command.BeginReparent(ALIAS, cluster.revision().value(), preflight.reparent(), wallMillis()));
+        return commit(
+                new Command.BeginReparent(ALIAS, sim.cluster().revision().value(), preflight.reparent(), wallMillis()));
     }
 
     private static Outcome<ServerStatus> probe(SimNode node, SimServer server) {
@@ -345,12 +367,21 @@ final class SimOperator {
             return false;
         }
         boolean hasRepaired = sim.log.state().pausedUntil() > wallMillis() && run("heliograph resume");
+        hasRepaired |= sim.cluster().restrictions().pausedUntil(null) > wallMillis() && pause(null, 0);
         for (SimServer each : sim.servers.all()) {
             // a wall clock that was ahead, or a restored snapshot, has made it outlast its fault
             if (sim.cluster().isInMaintenance(each.address(), wallMillis())) {
                 hasRepaired |= pause(each, 0);
             }
-            hasRepaired |= each != master && repair(each, master);
+        }
+        if (hasRepaired) {
+            return true; // the leader gets its turn first
+        }
+        for (SimServer each : sim.servers.all()) {
+            if (each != master && master == sim.master() && repair(each, master)) {
+                hasRepaired = true;
+                sim.run(REPAIR_MILLIS);
+            }
         }
         if (ownsSemiSync() && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
             sim.trace("the operator enables semi-sync on " + master);
@@ -376,13 +407,11 @@ final class SimOperator {
     /** A repair that the status does not ask for would hide a defect. */
     private void checkIsShown(SimServer server) {
         SimServer source = server.source();
-        // the replicas of a second master share its condition
+        // the replicas of a second or former master share its condition
         sim.check(
-                sim.status().conditions().stream()
-                        .anyMatch(each -> server.address().equals(each.server())
-                                || (each.kind() == Condition.SPLIT_BRAIN
-                                        && source != null
-                                        && source.address().equals(each.server()))),
+                Warnings.hasCondition(sim.status(), server)
+                        || (source != null && source != sim.master() && Warnings.hasCondition(sim.status(), source))
+                        || sim.safety.hasReusedGtids(),
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 
@@ -402,6 +431,9 @@ final class SimOperator {
                 && (server.isWritable()
                         || !server.replicatesFrom(master)
                         || (sendsAcks && server.source() != master))) {
+            if (server.isWritable() || !server.replicatesFrom(master)) {
+                checkIsShown(server);
+            }
             sim.trace("the operator detaches " + server);
             server.killClients();
             server.setWaitsForAcks(false);

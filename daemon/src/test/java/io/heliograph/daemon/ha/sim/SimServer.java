@@ -1163,6 +1163,12 @@ public final class SimServer {
                 isConnected ? applierError : receiverError);
     }
 
+    /** Whether another server has the same id. */
+    boolean hasTwin() {
+        return servers.all().stream()
+                .anyMatch(other -> other != this && other.id().equals(id()));
+    }
+
     /** As in its status. */
     String id() {
         if (isPostgres) {

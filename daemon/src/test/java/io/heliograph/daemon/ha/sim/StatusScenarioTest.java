@@ -1,0 +1,118 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Condition;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** The status hides no fault, and offers only commands that would be accepted. */
+class StatusScenarioTest extends Scenario {
+
+    private ActiveCondition conditionOf(SimServer server) {
+        return sim.status().conditions().stream()
+                .filter(each -> server.address().equals(each.server()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void when_a_manual_failover_needs_force_then_the_status_says_why_and_offers_that() {
+        Setup setup = Setup.asynchronous(MYSQL, 3);
+        setup.isAutomatic = false;
+        start(setup);
+        db1.kill();
+        sim.run(3_000);
+        assertThat(sim.status().command()).isEqualTo("heliograph failover orders");
+
+        last.kill();
+        sim.run(3_000);
+
+        assertThat(sim.status().message()).contains(last.address() + " is unreachable");
+        runShownCommand();
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_only_the_leader_cannot_reach_the_master_and_a_replica_then_it_offers_no_failover() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.network.cut(Network.host(sim.leader()), Network.host(db1));
+        sim.network.cut(Network.host(sim.leader()), Network.host(db2));
+        sim.run(12_000);
+
+        assertThat(sim.status().conditions()).isNotEmpty().noneMatch(each -> each.command()
+                .contains("failover"));
+    }
+
+    @Test
+    void when_the_keys_of_a_silent_master_are_blanked_then_its_condition_stays() {
+        Setup setup = Setup.asynchronous(MYSQL, 3);
+        setup.isAutomatic = false;
+        setup.blankAfter = Duration.ofSeconds(3);
+        start(setup);
+        db1.powerOff();
+        sim.nodes.get(2).kill();
+        sim.after(900, sim.nodes.get(1)::restart); // so that the probes of the two nodes time out at different moments
+        sim.expect(
+                "the master is dead",
+                10_000,
+                () -> sim.log.leader() != null && sim.status().has(Condition.DEAD_MASTER));
+
+        sim.expectAlways("the master is dead", 15_000, () -> sim.status().has(Condition.DEAD_MASTER));
+
+        assertThat(sim.log.state().isBlank(sim.cluster())).isTrue();
+    }
+
+    @Test
+    void when_two_replicas_are_writable_then_each_has_a_condition() {
+        start(Setup.asynchronous(MYSQL, 4));
+        sim.operator.pause(null, HOUR);
+        db2.setWritable();
+        last.changeSource(null);
+        last.setWritable();
+        sim.run(10_000);
+
+        assertThat(conditionOf(db2).kind()).isEqualTo(Condition.WRITABLE_REPLICA);
+        assertThat(conditionOf(last).kind()).isEqualTo(Condition.SPLIT_BRAIN);
+    }
+
+    @Test
+    void when_a_replica_starts_with_the_id_of_the_master_in_the_same_second_then_it_is_no_second_address() {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.restart(true);
+        last.restartWithIdOf(db1);
+        sim.run(10_000);
+
+        assertThat(conditionOf(last).message()).contains("the same server_id");
+    }
+
+    @Test
+    void when_a_replica_is_reinstalled_then_the_status_asks_to_accept_it_before_it_offers_the_rejoin() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.restore(db2.backUp().reinstalled(last.index()));
+        sim.run(10_000);
+        assertThat(conditionOf(last).command()).doesNotContain("rejoin");
+        assertThat(conditionOf(last).message()).endsWith("acknowledge orders --server " + last.address());
+
+        heliograph("acknowledge orders --server " + last.address());
+        sim.run(2_000);
+        runShownCommand();
+
+        expectProtectionBy(last);
+    }
+
+    @Test
+    void when_the_only_candidate_cannot_connect_then_readiness_warns_that_it_would_be_promoted() {
+        Setup setup = Setup.semiSync(MYSQL, 3).dataCentre(2, 0);
+        setup.isSameDcOnly = true;
+        start(setup);
+        cutFromMaster(db2);
+        sim.run(15_000);
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("for lack of a better candidate"));
+
+        db1.kill();
+
+        expectMaster(db2);
+    }
+}

@@ -1,0 +1,98 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Compares the leader's status with the true state of the servers. The status must show the dangers for which {@link Safety} has an exemption,
+ * and offer only commands that would be accepted. It may be wrong for {@link #STALE_MILLIS}, and while a node cannot probe a running server.
+ */
+final class Warnings {
+
+    static final long CHECK_MILLIS = 1_000;
+
+    /** The replicas of a stable cluster are probed every eight seconds, and a probe times out after two. */
+    private static final long STALE_MILLIS = 12_000;
+
+    private final Simulation sim;
+    private final Map<String, Long> wrongSince = new HashMap<>();
+
+    Warnings(Simulation sim) {
+        this.sim = sim;
+    }
+
+    void check() {
+        List<String> errors = isObservable() ? errors(sim.status()) : List.of();
+        wrongSince.keySet().retainAll(errors);
+        for (String error : errors) {
+            sim.check(
+                    sim.now() - wrongSince.computeIfAbsent(error, unused -> sim.now()) < STALE_MILLIS, "L2: " + error);
+        }
+    }
+
+    private boolean isObservable() {
+        SimNode leader = sim.log.leader();
+        return leader != null
+                && leader.isRunning()
+                && leader.status() != null
+                && sim.servers.all().stream().filter(SimServer::isRunning).allMatch(this::canBeProbed);
+    }
+
+    private boolean canBeProbed(SimServer server) {
+        return !server.isOutOfConnections()
+                && sim.nodes.stream().filter(SimNode::isRunning).allMatch(node -> node.reaches(server));
+    }
+
+    private List<String> errors(ClusterStatus status) {
+        List<String> errors = new ArrayList<>();
+        for (ActiveCondition condition : status.conditions()) {
+            sim.operator.dryRun(condition.command()).stream()
+                    .findFirst()
+                    .ifPresent(blocker -> errors.add(condition.kind().text() + " offers " + condition.command()
+                            + ", which is refused: " + blocker.kind().text()));
+        }
+        if (sim.cluster().isChangingMaster()) {
+            return errors;
+        }
+
+        SimServer master = sim.master();
+        boolean isMasterWritable = master.isRunning() && master.isWritable();
+        if (!isMasterWritable && status.worst().severity() != Condition.Severity.CRITICAL) {
+            errors.add("the master accepts no writes, and no condition is critical");
+        }
+        if (isMasterWritable
+                && sim.cluster().policy().isLossless()
+                && !master.waitsForAcks()
+                && (status.readiness() instanceof Readiness.Ready
+                        || status.conditions().isEmpty())) {
+            errors.add("the master waits for no ACK, and the cluster is said to be protected");
+        }
+        for (SimServer server : sim.servers.all()) {
+            if (server != master && needsCondition(server) && !hasCondition(status, server)) {
+                errors.add(server + " is down, writable, or has another server's id, but has no condition");
+            }
+        }
+        return errors;
+    }
+
+    private boolean needsCondition(SimServer server) {
+        if (server.isRunning() && server.isWritable()) {
+            return true;
+        }
+        boolean hasTwin = sim.servers.all().stream()
+                .anyMatch(other ->
+                        other != server && other.isRunning() && other.id().equals(server.id()));
+        return (hasTwin || !server.isRunning())
+                && !sim.cluster().isInMaintenance(server.address(), sim.leader().wallMillis());
+    }
+
+    static boolean hasCondition(ClusterStatus status, SimServer server) {
+        return status.conditions().stream().anyMatch(each -> server.address().equals(each.server()));
+    }
+}

@@ -336,7 +336,11 @@ public final class PromotionDetector {
                             : ServerClauses.UNMONITORED;
             return reject(server, Condition.NONE, reason);
         }
-        if (probe.receiving()
+        // a replica that has only lost its connection to a working master has not been promoted
+        boolean isReconnecting = members.isWritable
+                && published.equals(probe.source())
+                && probe.server().isReplicating();
+        if ((probe.receiving() || isReconnecting)
                 && !server.equals(view.get(probe.source()).source())
                 && (members.isWritable || !published.equals(probe.source()))) {
             return reject(server, Condition.NONE, ServerClauses.stillReplicates(probe.source()));

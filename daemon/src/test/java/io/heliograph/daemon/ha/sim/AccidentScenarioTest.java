@@ -633,4 +633,14 @@ class AccidentScenarioTest extends OtherToolsScenario {
         tools.repoint(db(2), db(1));
         expectPublished(db(2));
     }
+
+    @Test
+    void when_a_hook_reports_a_writable_replica_that_is_reconnecting_to_the_master_then_it_is_not_published() {
+        startWithWritableReplica(MARIADB, 3);
+        await(LONG);
+        sim.network.cut(Network.host(db(3)), Network.host(db(1)));
+        await(6);
+        tools.report(db(3));
+        expectPublished(db(1));
+    }
 }

@@ -139,7 +139,7 @@ public final class Roles {
                     : next;
         }
         if (!hasWritableMaster()) {
-            return next;
+            return withReceiversToStop(next);
         }
         next = withFinishedPromotion(
                 cluster.policy().isAutomatic()
@@ -176,6 +176,20 @@ public final class Roles {
         }
         return next.set(server, state.has(server, Flag.MEMBER), Flag.UNVERIFIED)
                 .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
+    }
+
+    /** A failover stops the receivers. The log lists them first, also that of a replica which has returned since the failover began. */
+    private RoleState withReceiversToStop(RoleState current) {
+        RoleState next = current;
+        if (cluster.isDemoting()
+                && Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
+            for (HostPort server : replicas()) {
+                next = master.equals(at(server).source()) && Replicas.isReceiverStarted(at(server))
+                        ? next.with(server, Flag.START_RECEIVER)
+                        : next;
+            }
+        }
+        return next;
     }
 
     /** Nothing is pending on a second address once it leads to the master, or to a server that has rejoined. */

@@ -7,6 +7,7 @@ import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -509,5 +510,22 @@ class RolesScenarioTest extends Scenario {
         heal.run();
 
         sim.expect("it reconnects", 5_000, () -> last.replicatesFrom(db1));
+    }
+
+    @Test
+    void when_a_failover_stops_a_replica_that_has_returned_meanwhile_then_the_log_lists_its_receiver_first() {
+        start(Setup.asynchronous(MYSQL, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.FAILS));
+        last.kill();
+        sim.run(12_000);
+        db1.kill();
+        expectPhase(Reparent.Phase.DEMOTING);
+        last.restart(true);
+        sim.run(2_000);
+        interfereOnce(last, "stop replica io_thread", Simulation.Interference.late(8_000));
+
+        db1.restart(true);
+
+        sim.expect("the late statement arrives", 12_000, () -> !last.isReceiverStarted());
+        sim.expect("the receiver runs again", 5_000, () -> last.replicatesFrom(db1));
     }
 }

@@ -461,17 +461,25 @@ public final class Candidates {
         boolean mustBeUnique = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL && !id.isEmpty();
         return view.servers().keySet().stream()
                 .filter(other -> mustBeUnique && !other.equals(server))
-                .filter(other -> id.equals((other.equals(master) ? masterProbe : view.get(other))
-                        .server()
-                        .id()))
+                .filter(other -> id.equals(
+                        other.equals(master)
+                                ? idOfMasterFor(server)
+                                : view.get(other).server().id()))
                 .findFirst();
+    }
+
+    /** A replica with the id of a dead master would reuse its GTIDs. A server without a source may be that master, at another address. */
+    private String idOfMasterFor(HostPort server) {
+        return masterProbe.isReachable() || view.get(server).source() == null
+                ? masterProbe.server().id()
+                : view.get(master).history().written().id();
     }
 
     private Optional<Fault> replicationFault(HostPort server) {
         ProbeResult probe = view.get(server);
         boolean isSourceUnknown = ProbeResult.UNKNOWN.equals(probe.source()); // PostgreSQL without a connection
         boolean isBelowMaster = masterProbe.isReachable()
-                ? master.equals(probe.source()) || (probe.receiving() && Replicas.isDownstreamOf(server, master, view))
+                ? Replicas.isDownstreamOf(server, master, view)
                 : isSourceUnknown || wasBelowMaster(server);
         if (!isBelowMaster) {
             boolean isIntentional = probe.source() == null
@@ -557,8 +565,7 @@ public final class Candidates {
     }
 
     private Optional<Fault> suspectedErrantFault(HostPort server) {
-        GtidSet suspected =
-                ErrantTransactions.uniqueTo(view.get(server).server().everOriginated(), server, view);
+        GtidSet suspected = ErrantTransactions.suspected(server, master, view);
         return suspected.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Fault(

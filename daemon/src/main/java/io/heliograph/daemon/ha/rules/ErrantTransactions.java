@@ -95,8 +95,22 @@ public final class ErrantTransactions {
         return errant;
     }
 
+    /** As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. */
+    static GtidSet suspected(HostPort server, HostPort master, ClusterView view) {
+        GtidSet unique = GtidSet.NONE;
+        Set<HostPort> path = new HashSet<>();
+        for (HostPort at = server;
+                at != null && !at.equals(master) && path.add(at);
+                at = view.get(at).source()) {
+            unique = unique.union(uniqueTo(view.get(at).server().everOriginated(), at, view));
+        }
+        return unique.isEmpty()
+                ? unique
+                : unique.subtract(unique.subtract(view.get(server).server().retrieved()));
+    }
+
     /** The subset of {@code originated} that no server has, apart from {@code server} and its downstream replicas. */
-    static GtidSet uniqueTo(GtidSet originated, HostPort server, ClusterView view) {
+    private static GtidSet uniqueTo(GtidSet originated, HostPort server, ClusterView view) {
         GtidSet rest = originated;
         for (HostPort other : view.servers().keySet()) {
             rest = rest.isEmpty() || Replicas.isDownstreamOf(other, server, view)

@@ -175,4 +175,24 @@ class CandidateScenarioTest extends Scenario {
 
         expectMaster(sim.db(4));
     }
+
+    @Test
+    void when_a_replica_restarts_with_the_id_of_the_master_as_that_dies_then_it_is_not_promoted() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.prefer(db2);
+
+        db2.restartWithIdOf(db1);
+        db1.kill();
+
+        expectMaster(last);
+    }
+
+    @Test
+    void when_an_intermediate_mariadb_master_has_an_errant_transaction_then_its_replica_is_no_candidate() {
+        start(Setup.asynchronous(MARIADB, 4).below(4, 2));
+        db2.writeAsAdmin(transaction -> {});
+        sim.run(12_000);
+
+        assertThat(ready().candidates()).containsExactly(sim.db(3).address());
+    }
 }

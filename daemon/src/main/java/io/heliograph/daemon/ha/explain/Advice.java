@@ -46,7 +46,7 @@ public final class Advice {
                     + " instead";
             case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";
             case UNCONFIRMED_PROMOTION -> "if it is, repoint the other replicas to it, or publish it";
-            case STALE_WRITABLE_SERVER -> "make that server read-only, then promote an up-to-date replica";
+            case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it, then promote an up-to-date replica";
             case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
             case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;
             case REPLICATION_STOPPED -> "repair its replication; until then, the replica cannot be promoted";

@@ -46,7 +46,8 @@ import java.util.stream.Stream;
  *       semi-sync replica, which delays every commit.
  *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that readiness needs to
  *       notice a blocked applier.
- *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one.
+ *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one. While the status says
+ *       {@code unreachable-master}, it waits for a replica that has restarted with the default net timeout.
  * </ol>
  */
 final class Liveness {
@@ -201,7 +202,13 @@ final class Liveness {
             ClusterStatus status = sim.status();
             sim.check(status.condition() != Condition.NONE, "L2: no server accepts writes, and all is said to be well");
             sim.check(commands < MAX_COMMANDS, "L2: the commands do not give the cluster a master");
-            if (hasHealthyServer()) {
+            if (status.has(Condition.UNREACHABLE_MASTER)
+                    && sim.servers.all().stream()
+                            .anyMatch(each -> each.isConnectedTo(sim.master())
+                                    && each.status().hasLongNetTimeout())
+                    && !sim.master().isRunning()) {
+                sim.trace("the operator waits for the net timeout of a replica");
+            } else if (hasHealthyServer()) {
                 sim.check(sim.operator.follow(status), "L2: no command helps: " + status);
             } else {
                 repair.run();

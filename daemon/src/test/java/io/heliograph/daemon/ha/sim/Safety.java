@@ -197,6 +197,7 @@ final class Safety {
         String change = "S4: " + node + " starts " + operation + " on " + server;
         boolean startsReceiver = operation instanceof Operation.StartReceiver
                 || (operation instanceof Operation.Repoint repoint && repoint.startsReceiver());
+        stoppedByOperator.keySet().removeIf(SimServer::isReceiverStarted); // by a restart since the last tick
         sim.check(
                 !startsReceiver || known.isDemoting() || !stoppedByOperator.containsKey(sim.servers.get(server)),
                 change + ", whose replication the operator has stopped");

@@ -57,6 +57,8 @@ final class SimOperator {
     /** Why the last switchover or failover was refused. */
     List<Blocker> refusal = List.of();
 
+    private ClusterStatus statusBeforeRepairs = ClusterStatus.INITIAL;
+
     SimOperator(Simulation sim) {
         this.sim = sim;
     }
@@ -326,6 +328,9 @@ final class SimOperator {
         } else if (statement.equals("set global read_only = 1")) {
             server.killClients();
             server.beginReadOnly();
+            if (server.isDiskFull()) {
+                server.kill(); // the statement hangs, so the operator stops the server
+            }
         } else if (statement.matches("set global rpl_semi_sync_(source|master)_enabled = 0")) {
             sim.safety.onSemiSyncOffByHand(server);
             server.setWaitsForAcks(false);
@@ -377,6 +382,7 @@ final class SimOperator {
         if (hasRepaired) {
             return true; // the leader gets its turn first
         }
+        statusBeforeRepairs = sim.status();
         for (SimServer each : sim.servers.all()) {
             if (each != master && master == sim.master() && repair(each, master)) {
                 hasRepaired = true;
@@ -387,6 +393,7 @@ final class SimOperator {
             sim.trace("the operator enables semi-sync on " + master);
             master.setRequiredAcks(Math.max(1, sim.setup.requiredAcks));
             master.setWaitsForAcks(true);
+            sim.run(REPAIR_MILLIS);
             hasRepaired = true;
         }
         return hasRepaired;
@@ -409,7 +416,8 @@ final class SimOperator {
         SimServer source = server.source();
         // the replicas of a second or former master share its condition
         sim.check(
-                Warnings.hasCondition(sim.status(), server)
+                Warnings.hasCondition(statusBeforeRepairs, server)
+                        || Warnings.hasCondition(sim.status(), server)
                         || (source != null && source != sim.master() && Warnings.hasCondition(sim.status(), source))
                         || sim.safety.hasReusedGtids(),
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
@@ -418,7 +426,9 @@ final class SimOperator {
     private boolean repair(SimServer server, SimServer master) {
         boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
-        if (server.hasMoreThan(master) || isShownToNeedPurged(server)) {
+        boolean hasFailedOnPurged =
+                server.source() == master && !server.isReceiverStarted() && server.needsPurgedOf(master);
+        if (server.hasMoreThan(master) || isShownToNeedPurged(server) || hasFailedOnPurged) {
             checkIsShown(server);
             sim.trace("the operator rebuilds " + server);
             sim.safety.onRebuild(server);
@@ -426,6 +436,10 @@ final class SimOperator {
         } else if (server.hasApplierError()) {
             checkIsShown(server);
             server.startApplier();
+            return true;
+        } else if (server.hasFailedOnEqualIds() && !server.hasTwin()) {
+            checkIsShown(server);
+            server.startReceiver();
             return true;
         } else if (isTidying
                 && (server.isWritable()

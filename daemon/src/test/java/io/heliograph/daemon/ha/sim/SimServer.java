@@ -41,6 +41,7 @@ public final class SimServer {
     /** A probe reports blocked writes once the master's position has not changed for this long. */
     private static final long BLOCKED_WRITES_MILLIS = 5_000;
 
+    private static final String EQUAL_IDS_ERROR = "Fatal error 1593: master and slave have equal server ids";
     private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
 
@@ -426,7 +427,7 @@ public final class SimServer {
         }
         sourceId = from.id();
         if (!isPostgres && idIndex == from.idIndex) {
-            failReceiver("Fatal error 1593: master and slave have equal server ids");
+            failReceiver(EQUAL_IDS_ERROR);
             return;
         }
         if (hasDivergedFrom(from)) {
@@ -596,6 +597,10 @@ public final class SimServer {
     /** Whether its binary log or its relay log has a transaction that the other server lacks. */
     boolean hasMoreThan(SimServer other) {
         return !missingOn(other).isEmpty() || !relayLog.stream().allMatch(other::has);
+    }
+
+    boolean hasFailedOnEqualIds() {
+        return receiverError.equals(EQUAL_IDS_ERROR);
     }
 
     boolean hasApplierError() {

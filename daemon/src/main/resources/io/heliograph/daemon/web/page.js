@@ -115,13 +115,13 @@ async function refresh() {
     if (!headerData) {
       await get("v1/node"); // one request checks the token: several failed logins at once would soon block this address
     }
-    const [status, overview, more] = await Promise.all([get("v1/status", { limit: 0 }), get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
-    result = { status, overview, ...more };
+    const [overview, more] = await Promise.all([get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
+    result = { status: overview.status, overview, ...more };
   } catch (e) {
     failure = e;
   }
   // a node that is starting has no clusters to show, but can say what it waits for
-  const starting = failure?.status === 503 && (await Promise.all([get("v1/status", { limit: 0 }), get("v1/overview", { limit: 0 })]).catch(() => null));
+  const starting = failure?.status === 503 && (await get("v1/overview", { limit: 0 }).catch(() => null));
   if (mine !== route) {
     return;
   }
@@ -132,7 +132,7 @@ async function refresh() {
   } else if (needsSignIn()) {
     [data, headerData] = [null, null];
   } else if (starting) {
-    [data, headerData, loadedAt] = [null, { status: starting[0], overview: starting[1] }, new Date().toISOString()];
+    [data, headerData, loadedAt] = [null, { status: starting.status, overview: starting }, new Date().toISOString()];
   }
   draw();
   if (isStale) {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
             .thenComparing(row -> row.cluster().alias());
 
     /** @param delivery the worst verdict of any store */
-    private record Row(RegisteredCluster cluster, Severity severity, Severity delivery) {}
+    private record Row(RegisteredCluster cluster, Headline.Cluster shown, Severity severity, Severity delivery) {}
 
     /** The schema {@code Verdict}. The severity is null for a state that is neither good nor bad. */
     record Verdict(@Nullable Severity severity, String state) {
@@ -151,13 +152,19 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                         .map(status ->
                                 Member.of(status, backlogs, node.log().status().hasQuorum()))
                         .toList();
-                return ApiResponse.ok(overview(request, members, limit));
+                return ApiResponse.ok(overview(request, statuses, members, limit));
             }));
         });
     }
 
-    private ObjectNode overview(ApiRequest request, List<Member> members, int limit) {
+    private ObjectNode overview(ApiRequest request, ArrayNode statuses, List<Member> members, int limit) {
         Collection<RegisteredCluster> all = node.state().clusters().all();
+        // the headline and the rows rest on the same status of each cluster
+        Map<String, Headline.Cluster> states = new HashMap<>();
+        Function<RegisteredCluster, Headline.Cluster> stateOf = cluster ->
+                states.computeIfAbsent(cluster.alias(), alias -> Headline.Cluster.of(cluster, node, topology));
+        List<Headline.Cluster> current =
+                node.caughtUp().getAsBoolean() ? all.stream().map(stateOf).toList() : List.of();
         String search = request.query("search").orElse("").strip().toLowerCase(Locale.ROOT);
         List<Row> rows = request.query("cluster")
                 .map(alias -> Stream.of(node.cluster(alias)))
@@ -165,7 +172,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 .filter(cluster -> search.isEmpty() || matches(cluster, search))
                 .map(cluster -> new Row(
                         cluster,
-                        Headline.severityOf(Headline.Cluster.of(cluster, node, topology)),
+                        stateOf.apply(cluster),
+                        Headline.severityOf(stateOf.apply(cluster)),
                         members.stream()
                                 .map(member -> member.verdict(cluster).rank())
                                 .max(Comparator.naturalOrder())
@@ -180,6 +188,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 .put("denied", denial(caller, null))
                 .put("pausedUntil", ClusterJson.deadline(node.state().pausedUntil()));
         node.addAge(json);
+        json.set("status", new StatusApi(node, nodes, topology).status(statuses, current, 0));
         ArrayNode severities = json.putArray("nodes");
         for (Member member : members) {
             ObjectNode stores = severities
@@ -230,7 +239,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         RegisteredCluster cluster = row.cluster();
         HostPort master = cluster.master().address();
         Monitoring monitoring = cluster.monitoringOrNull();
-        Headline.Cluster shown = Headline.Cluster.of(cluster, node, topology);
+        Headline.Cluster shown = row.shown();
         ClusterStatus status = shown.status().orElse(null);
         List<Integer> knownLags = lags.getOrDefault(cluster.alias(), Map.of()).values().stream()
                 .filter(seconds -> seconds >= 0)

@@ -24,7 +24,7 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
             request.checkQueryNames(Set.of("limit"));
             int limit = request.query("limit").isPresent() ? Fields.limit(request, 0) : Integer.MAX_VALUE;
             // not on the thread of the Raft transport: it takes a while for thousands of clusters
-            return nodes.all().thenApplyAsync(all -> ApiResponse.ok(status(all, limit)));
+            return nodes.all().thenApplyAsync(all -> ApiResponse.ok(status(all, clusters(), limit)));
         });
     }
 
@@ -33,8 +33,8 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
         return Headline.ofNodes(nodes.all().join().valueStream().toList());
     }
 
-    private ObjectNode status(ArrayNode all, int limit) {
-        Headline headline = Headline.of(all.valueStream().toList(), clusters());
+    ObjectNode status(ArrayNode all, List<Headline.Cluster> clusters, int limit) {
+        Headline headline = Headline.of(all.valueStream().toList(), clusters);
         ObjectNode json = Json.object();
         json.set("headline", headline.worst().json());
         json.put("others", headline.others());

@@ -44,19 +44,7 @@ paths:
           description: What the web page and heliograph status show.
           content:
             application/json:
-              schema:
-                type: object
-                properties:
-                  headline: { $ref: "#/components/schemas/Statement" }
-                  others: { description: "A summary of the other problems.", type: string }
-                  problems: { description: "Each one, the worst first.", type: array, items: { $ref: "#/components/schemas/Statement" } }
-                  nodes:
-                    description: As in /v1/nodes.
-                    type: array
-                    items: { oneOf: [{ $ref: "#/components/schemas/ReachableNode" }, { $ref: "#/components/schemas/UnreachableNode" }] }
-                  pauses: { description: "The pauses and maintenance in effect, one line each.", type: array, items: { type: string } }
-                required: [headline, others, problems, pauses, nodes]
-                additionalProperties: false
+              schema: { $ref: "#/components/schemas/GroupStatus" }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters:
     get:
@@ -1014,9 +1002,23 @@ components:
         state: { description: A few words for display., type: string }
       required: [severity, state]
       additionalProperties: false
+    GroupStatus:
+      type: object
+      properties:
+        headline: { $ref: "#/components/schemas/Statement" }
+        others: { description: "A summary of the other problems.", type: string }
+        problems: { description: "Each one, the worst first.", type: array, items: { $ref: "#/components/schemas/Statement" } }
+        nodes:
+          description: As in /v1/nodes.
+          type: array
+          items: { oneOf: [{ $ref: "#/components/schemas/ReachableNode" }, { $ref: "#/components/schemas/UnreachableNode" }] }
+        pauses: { description: "The pauses and maintenance in effect, one line each.", type: array, items: { type: string } }
+      required: [headline, others, problems, pauses, nodes]
+      additionalProperties: false
     Overview:
       type: object
       properties:
+        status: { description: "As /v1/status?limit=0, from the same state as the rows.", $ref: "#/components/schemas/GroupStatus" }
         total: { description: Number of clusters that have a master., type: integer }
         matching: { description: "Number of those that match the query, before the limit.", type: integer }
         waitingCount: { description: "Number of declared clusters that match search, and wait for their first master.", type: integer }
@@ -1068,7 +1070,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, delivery]
             additionalProperties: false
-      required: [total, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
+      required: [status, total, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object

@@ -259,8 +259,24 @@ final class AdminLoop {
         if (runs.stream().allMatch(run -> run.operation() instanceof Operation.FindCommittingClient)) {
             execute.run(); // changes nothing, and applications are waiting
         } else {
-            afterBarrier(execute);
+            long pausedUntil = context.state().pausedUntil(cluster);
+            afterBarrier(() -> {
+                if (hasSameSettings(cluster) && context.state().pausedUntil(cluster) == pausedUntil) {
+                    execute.run();
+                } else {
+                    beginRound(); // the operator has begun a pause, for example
+                }
+            });
         }
+    }
+
+    private boolean hasSameSettings(RegisteredCluster decidedOn) {
+        return cluster()
+                .filter(now -> now.policy().equals(decidedOn.policy())
+                        && now.restrictions()
+                                .pauses()
+                                .equals(decidedOn.restrictions().pauses()))
+                .isPresent();
     }
 
     /** Ends a round with a call whose result the next round needs. */

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.control.Call;
+import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
@@ -527,5 +529,23 @@ class RolesScenarioTest extends Scenario {
 
         sim.expect("the late statement arrives", 12_000, () -> !last.isReceiverStarted());
         sim.expect("the receiver runs again", 5_000, () -> last.replicatesFrom(db1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void when_a_pause_is_committed_during_a_barrier_then_the_leader_changes_no_setting(int barrier) {
+        start(Setup.asynchronous(MYSQL, 3));
+        int[] barriers = {0};
+        sim.effectListener = (node, effect) -> {
+            if (effect instanceof Effect.Start start
+                    && start.call() instanceof Call.Barrier
+                    && ++barriers[0] == barrier) {
+                sim.after(0, () -> sim.operator.pause(null, HOUR));
+            }
+        };
+
+        last.setWritable();
+
+        sim.expectAlways("the replica stays writable", 12_000, last::isWritable);
     }
 }

@@ -205,7 +205,10 @@ final class MariaDbFlavor extends Flavor {
             needed.add("BINLOG MONITOR");
         }
         if (runsEvents) {
-            needed.addAll(List.of("EVENT", "SET USER", "BINLOG ADMIN"));
+            needed.addAll(List.of("EVENT", "SET USER"));
+        }
+        if (runsEvents && !isFailover) {
+            needed.add("BINLOG ADMIN"); // to disable the events of a replica
         }
         return needed;
     }

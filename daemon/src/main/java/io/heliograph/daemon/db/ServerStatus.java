@@ -283,7 +283,7 @@ public record ServerStatus(
      * Whether the two report different host names or ports. That tells two servers apart that share an id, and have started in the same second.
      * False for a status that another node has probed.
      */
-    public boolean runsElsewhereThan(ServerStatus other) {
+    public boolean hasDifferentHostOrPort(ServerStatus other) {
         return Stream.of("hostname", "port")
                 .anyMatch(name -> settings.containsKey(name)
                         && other.settings.containsKey(name)

@@ -371,10 +371,10 @@ final class ClusterController {
                 .map(Blocker::of);
     }
 
-    /** See {@link FailoverOffer#check}. */
-    Optional<ActiveCondition> checkCommand(ActiveCondition condition) {
-        return cluster()
-                .map(cluster -> new FailoverOffer(cluster, request -> preflight(cluster, request)).check(condition));
+    /** See {@link FailoverOffer#withAcceptedCommand}. */
+    Optional<ActiveCondition> withAcceptedCommand(ActiveCondition condition) {
+        return cluster().map(cluster -> new FailoverOffer(cluster, request -> preflight(cluster, request))
+                .withAcceptedCommand(condition));
     }
 
     /** The blockers of a request, by this node's probes; empty unless every server has been probed. */

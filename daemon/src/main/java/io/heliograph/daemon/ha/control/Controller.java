@@ -368,7 +368,7 @@ public final class Controller {
                                 .orElse(List.of()),
                         monitor.revisionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
-                                alias, controller -> controller.checkCommand(condition))
+                                alias, controller -> controller.withAcceptedCommand(condition))
                         .orElse(condition));
         for (ActiveCondition condition : status.conditions()) {
             if (last.conditions().stream().noneMatch(condition::isSameAs)) {

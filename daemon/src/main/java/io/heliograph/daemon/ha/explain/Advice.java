@@ -6,7 +6,7 @@ import io.heliograph.net.HostPort;
 /** The next step for each {@link Condition}. The table in {@code docs/how-to/on-call.md} is generated from this class. */
 public final class Advice {
 
-    public static final String REJOIN_IS_PENDING = "the leader rejoins it, but not during a pause";
+    public static final String REJOIN_IS_PENDING = "its rejoin is pending; a pause or maintenance delays it";
 
     private Advice() {}
 

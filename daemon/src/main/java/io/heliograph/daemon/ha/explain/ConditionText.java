@@ -102,7 +102,9 @@ public final class ConditionText {
         return server + " is writable, but is not the published master";
     }
 
-    public static String failoverRefused(String condition, String blocker) {
-        return condition + ". A manual failover is blocked: " + blocker;
+    public static String failoverRefused(String condition, boolean canBeForced, String blocker) {
+        return condition
+                + (canBeForced ? ". A manual failover must be forced: " : ". A manual failover is blocked: ")
+                + blocker;
     }
 }

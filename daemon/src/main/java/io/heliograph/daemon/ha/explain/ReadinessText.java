@@ -103,8 +103,7 @@ public final class ReadinessText {
 
     /** @param fault begins with the replica's address */
     public static String lastResort(String fault) {
-        return fault
-                + ": for lack of a better candidate, a failover would promote it, once it has applied its relay log";
+        return fault + ": for lack of a better candidate, a failover would promote it, once it has caught up";
     }
 
     public static String acksWithoutPassingOn(HostPort replica) {

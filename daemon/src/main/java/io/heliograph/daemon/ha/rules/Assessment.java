@@ -50,7 +50,7 @@ public record Assessment(
         boolean isMasterDead) {
 
     public Readiness readiness() {
-        Candidates candidates = Candidates.forReadiness(cluster, view, observations, millis);
+        Candidates candidates = Candidates.forReadiness(cluster, view, observations, this::isWithinLossLimit, millis);
         List<HostPort> eligible = candidates.eligible();
         List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
 
@@ -88,7 +88,9 @@ public record Assessment(
         HostPort best = ranking.best(listed).orElseThrow();
         List<String> warnings = warnings(candidates, safe);
         forecast(best).ifPresent(warnings::add);
-        candidates.lastResorts().forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
+        candidates.lastResorts().stream()
+                .filter(each -> safe.contains(each.server()))
+                .forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
                 best, ranking.reason(best, listed), listed, cluster.policy().maxDataLossMillis(), warnings);

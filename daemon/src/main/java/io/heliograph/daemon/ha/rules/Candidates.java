@@ -168,27 +168,21 @@ public final class Candidates {
         replicasOf(cluster)
                 .filter(server -> !view.isAlias(server))
                 .forEach(server -> replicas.put(server, evaluate(server)));
-        if (request.isAutomatic() && !isMasterReplaced) {
-            if (masterProbe.writable()) {
-                admitLastResorts();
-            } else {
-                keepStoppedReplicasExcluded();
-            }
-        }
     }
 
     /** Without another candidate, a failover would promote such a replica, and readiness must say so. */
-    private void admitLastResorts() {
-        if (!eligible().isEmpty()) {
+    private void admitLastResorts(Predicate<HostPort> isWithinLossLimit) {
+        if (eligible().stream().anyMatch(isWithinLossLimit)) {
             return;
         }
         for (Candidate each : all()) {
             // once the master is dead, every receiver is trying to connect
             boolean isStarted = view.get(each.server()).server().isReplicating();
-            if (each.blockers().stream()
-                    .map(Blocker::kind)
-                    .allMatch(kind -> ONLY_WHILE_MASTER_LIVES.contains(kind)
-                            || (isStarted && kind == Kind.REPLICATION_STOPPED))) {
+            if (!each.isEligible()
+                    && each.blockers().stream()
+                            .map(Blocker::kind)
+                            .allMatch(kind -> ONLY_WHILE_MASTER_LIVES.contains(kind)
+                                    || (isStarted && kind == Kind.REPLICATION_STOPPED))) {
                 lastResorts.add(each);
                 replicas.put(each.server(), new Candidate(each.server(), List.of(), each.condition()));
             }
@@ -220,7 +214,23 @@ public final class Candidates {
     /** The candidates of an automatic failover, if the master died now. See {@link #forSwitchover} for the parameters. */
     public static Candidates forReadiness(
             RegisteredCluster cluster, ClusterView view, Observations observations, long millis) {
-        return new Candidates(cluster, view, Request.AUTOMATIC, observations, false, millis);
+        return forReadiness(cluster, view, observations, server -> true, millis);
+    }
+
+    /** @param isWithinLossLimit whether a replica has received enough; one that has not is no better than a last resort */
+    static Candidates forReadiness(
+            RegisteredCluster cluster,
+            ClusterView view,
+            Observations observations,
+            Predicate<HostPort> isWithinLossLimit,
+            long millis) {
+        Candidates candidates = new Candidates(cluster, view, Request.AUTOMATIC, observations, false, millis);
+        if (candidates.masterProbe.writable()) {
+            candidates.admitLastResorts(isWithinLossLimit);
+        } else {
+            candidates.keepStoppedReplicasExcluded();
+        }
+        return candidates;
     }
 
     /** The candidates of a reparent that is requested or running. Those of a failover need not be connected to the master. */
@@ -536,7 +546,7 @@ public final class Candidates {
         }
         GtidSet missing = ErrantTransactions.missingOnMaster(cluster, server, view);
         if (!missing.isEmpty() || (probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT))) {
-            // what only the log knows gets its condition from Diagnosis
+            // Diagnosis.divergence reports a server that is only flagged
             Condition condition =
                     missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
             return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));

@@ -79,9 +79,12 @@ final class ClusterHealth {
     /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
     static Optional<Verdict> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
         ProbeResult probe = view.get(server);
+        boolean isAwaitingMaster = !view.isReachable(published)
+                && probe.server().isReplicating()
+                && Replicas.isDownstreamOf(server, published, view);
         if (server.equals(published) || !probe.writable()) {
             return Optional.empty();
-        } else if (view.rootOf(server, published).equals(published)) {
+        } else if (view.rootOf(server, published).equals(published) || isAwaitingMaster) {
             return Optional.of(about(Condition.WRITABLE_REPLICA, server, ServerClauses.WRITABLE_REPLICA));
         }
         return Optional.of(

@@ -54,11 +54,11 @@ public record Conditions(
 
     /**
      * @param before the cluster's last status, which tells since when each condition has lasted
-     * @param checkCommand see {@link FailoverOffer#check}; called only for a condition that has a command
+     * @param withAcceptedCommand see {@link FailoverOffer#withAcceptedCommand}; called only for a condition that has a command
      */
-    public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> checkCommand) {
+    public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> withAcceptedCommand) {
         List<ActiveCondition> conditions = list().stream()
-                .map(each -> each.command().isEmpty() ? each : checkCommand.apply(each))
+                .map(each -> each.command().isEmpty() ? each : withAcceptedCommand.apply(each))
                 .map(each -> each.command().isEmpty() ? each.withCommand(Commands.show(cluster.alias())) : each)
                 .map(each -> each.withSince(before.conditions().stream()
                         .filter(each::isSameAs)

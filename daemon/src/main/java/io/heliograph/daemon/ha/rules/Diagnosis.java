@@ -172,7 +172,7 @@ public record Diagnosis(
 
     /** For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the consequences. */
     private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
-        if (!cluster.roles().has(server, Flag.ERRANT) && !isDetachedAndAhead(server, cluster, view)) {
+        if (!cluster.roles().has(server, Flag.ERRANT) && !isDisconnectedAndAhead(server, cluster, view)) {
             return Optional.empty();
         }
         HostPort master = cluster.master().address();
@@ -194,7 +194,7 @@ public record Diagnosis(
         return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
     }
 
-    private static boolean isDetachedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
+    private static boolean isDisconnectedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
         ProbeResult probe = view.get(server);
         return !probe.isConnected()
                 && !probe.server()

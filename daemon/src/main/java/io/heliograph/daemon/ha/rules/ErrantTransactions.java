@@ -31,7 +31,8 @@ public final class ErrantTransactions {
             }
             GtidSet errant = uniqueTo(probe.server().originated(), server, view);
             if (!errant.isEmpty() && !server.equals(master)) {
-                errant = errant.subtract(view.get(master).history().written().executed()); // it may have died since
+                // the master may be down: use its last known GTID set
+                errant = errant.subtract(view.get(master).history().written().executed());
             }
             for (KnownServer known : monitoring.known()) {
                 // use the GTID sets in the Raft log too, because a server may be down
@@ -66,8 +67,8 @@ public final class ErrantTransactions {
         if (missing.isEmpty() || !probe.isConnected()) {
             return missing;
         }
-        // Since its last probe, the master can have committed GTIDs from outside the cluster, as during an import.
-        // Those count only if the replica did not get them from its source, which other nodes' probes do not show.
+        // The master's probe may be older, and an import commits foreign GTIDs. So a GTID counts only if
+        // it is not in the relay log, or originated in the cluster. Majority views lack the relay log.
         boolean isRelayLogKnown = view.basis() != ClusterView.Basis.MAJORITY
                 && !status.sources().isEmpty()
                 && status.replicationBlockers().isEmpty();

@@ -67,7 +67,7 @@ final class Failover {
         this.replicas = round.candidates();
         this.members = Stream.concat(
                         Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
-                        replicas.belowMaster().stream().filter(server -> !hasLeftWithErrantTransactions(server)))
+                        replicas.belowMaster().stream().filter(server -> !isErrantNonMember(server)))
                 .toList();
         this.candidates = withoutDrawbacks(replicas.eligible());
         this.donors = Stream.concat(
@@ -451,7 +451,7 @@ final class Failover {
         boolean isReceived = mayLoseData()
                 ? isWithinLossLimit(server)
                 : reachableReplicas()
-                        .filter(other -> !hasLeftWithErrantTransactions(other))
+                        .filter(other -> !isErrantNonMember(other))
                         .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
         return isDrainedOrProgressing && isReceived;
     }
@@ -524,7 +524,7 @@ final class Failover {
     }
 
     /** No candidate can catch up with such a replica, and none has to: it is not in the semi-sync set. */
-    private boolean hasLeftWithErrantTransactions(HostPort server) {
+    private boolean isErrantNonMember(HostPort server) {
         return cluster.roles().has(server, RoleState.Flag.ERRANT)
                 && !cluster.roles().has(server, RoleState.Flag.MEMBER);
     }

@@ -42,7 +42,7 @@ public final class FailoverOffer {
      * Returns the condition unchanged, unless it offers a failover that would be refused. Then its message says why, and it offers
      * a forced failover instead, if that would be accepted.
      */
-    public ActiveCondition check(ActiveCondition condition) {
+    public ActiveCondition withAcceptedCommand(ActiveCondition condition) {
         Request offered = requests.get(condition.command());
         List<Blocker> blockers = offered == null ? List.of() : preflight.apply(offered);
         if (blockers.isEmpty()) {
@@ -55,7 +55,7 @@ public final class FailoverOffer {
                 .orElse("");
         return condition
                 .withMessage(ConditionText.failoverRefused(
-                        condition.message(), blockers.get(0).message()))
+                        condition.message(), !forced.isEmpty(), blockers.get(0).message()))
                 .withCommand(forced);
     }
 

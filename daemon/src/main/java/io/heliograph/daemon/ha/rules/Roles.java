@@ -32,7 +32,9 @@ import java.util.Set;
  * <h2>A replica that has restarted</h2>
  *
  * It starts with semi-sync ACKs off, and may have lost its relay log. If it starts with its threads stopped, they stay stopped; if it starts
- * writable, {@link #makeReadOnly} corrects that. Every step needs a writable master.
+ * writable and replicates, {@link #makeReadOnly} corrects that. Every step needs a writable master. A pause or maintenance postpones {@code
+ * read_only} and the timeouts, but not the ACKs. An asynchronous cluster has neither ACKs, nor a set, nor markers. If the replica's option file
+ * turns ACKs on, it is flagged {@link Flag#STARTS_WITH_ACKS}; unless it is a member, the cluster is then unprotected until the last step.
  *
  * <ol>
  *   <li>{@link #noteProcess} records its new process. If it is still in the semi-sync set, it is now {@link Flag#UNVERIFIED}, which blocks
@@ -108,7 +110,7 @@ public final class Roles {
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
         actions.addAll(
                 cluster.isChangingMaster()
-                        ? readPurgedAhead()
+                        ? prefetchPurgedGtids()
                         : Round.firstOf(semiSync::releaseCommits, this::maintainMaster));
         if (hasWritableMaster()) {
             replicas().forEach(server -> actions.addAll(maintainReplica(server)));
@@ -139,7 +141,7 @@ public final class Roles {
                     : next;
         }
         if (!hasWritableMaster()) {
-            return withReceiversToStop(next);
+            return withReceiversToRestartAfterFailover(next);
         }
         next = withFinishedPromotion(
                 cluster.policy().isAutomatic()
@@ -149,7 +151,7 @@ public final class Roles {
             next = withPurgedFlag(withRejoin(next, server), server);
         }
         next = semiSync.withMembers(
-                withoutSettledAliases(next),
+                withResolvedAliases(next),
                 server -> mayChange(server)
                         && !hasDiverged(server)
                         && (isAttached(server) || mayDiscardRelayLog(server)));
@@ -179,7 +181,7 @@ public final class Roles {
     }
 
     /** A failover stops the receivers. The log lists them first, also that of a replica which has returned since the failover began. */
-    private RoleState withReceiversToStop(RoleState current) {
+    private RoleState withReceiversToRestartAfterFailover(RoleState current) {
         RoleState next = current;
         if (cluster.isDemoting()
                 && Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
@@ -192,20 +194,24 @@ public final class Roles {
         return next;
     }
 
-    /** Nothing is pending on a second address once it leads to the master, or to a server that has rejoined. */
-    private RoleState withoutSettledAliases(RoleState current) {
+    /**
+     * For a replaced master's address that has become the alias of an unflagged server. If that is the old master's process, it takes over the
+     * pending fence. If it is the new master, or a replica, nothing is pending any more.
+     */
+    private RoleState withResolvedAliases(RoleState current) {
         RoleState next = current;
         for (HostPort address : current.all(Flag.REPLACED)) {
             HostPort server = view.aliases().get(address);
-            if (server != null && !current.has(server, Flag.REPLACED)) {
-                next = next.without(
-                        address,
-                        Flag.REPLACED,
-                        Flag.UNFENCED,
-                        Flag.ERRANT,
-                        Flag.REJOIN,
-                        Flag.START_RECEIVER,
-                        Flag.START_APPLIER);
+            if (server == null || current.has(server, Flag.REPLACED) || !view.isReachable(server)) {
+                continue;
+            }
+            Flag[] pending = {Flag.REPLACED, Flag.UNFENCED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER};
+            String run = current.of(address).run();
+            if (server.equals(master) || at(server).source() != null) {
+                next = next.without(address, pending).without(address, Flag.ERRANT);
+            } else if (current.has(address, Flag.UNFENCED)
+                    && at(server).server().run().equals(run)) {
+                next = next.without(address, pending).with(server, pending).withRun(server, run);
             }
         }
         return next;
@@ -222,15 +228,20 @@ public final class Roles {
     /** Sets or clears {@link Flag#REJOIN}, which stands for any pending repointing: of an old master, a replica or an orphan. */
     private RoleState withRejoin(RoleState next, HostPort server) {
         if (!next.has(server, Flag.REJOIN)) {
-            if (Replicas.isDownstreamOf(server, master, view) && hasErrantTransactionsOfOthers(server)) {
+            if (Replicas.isDownstreamOf(server, master, view) && hasForeignErrantTransactions(server)) {
                 return next.with(server, Flag.ERRANT);
             }
-            if (at(server).isConnected() && master.equals(Replicas.topOf(server, view)) && !hasDiverged(server)) {
+            // the GTID set of a writable server has not been compared
+            boolean isUnproven = at(server).writable() && next.has(server, Flag.ERRANT);
+            if (!isUnproven
+                    && at(server).isConnected()
+                    && master.equals(Replicas.topOf(server, view))
+                    && !hasDiverged(server)) {
                 return next.without(server, Flag.ERRANT, Flag.REPLACED, Flag.UNFENCED); // the operator has attached it
             }
             return isOrphan(server) ? withThreadsToStart(next.with(server, Flag.REJOIN), server, at(server)) : next;
         }
-        if (isWritableElsewhere(server)) {
+        if (isWritableAndNotDirectReplica(server)) {
             return next;
         }
         if (at(server).source() == null && !next.has(server, Flag.REPLACED) && !next.has(server, Flag.START_APPLIER)) {
@@ -366,7 +377,7 @@ public final class Roles {
 
     private List<Action> rejoin(HostPort server) {
         ProbeResult replica = at(server);
-        if (isWritableElsewhere(server)) {
+        if (isWritableAndNotDirectReplica(server)) {
             // without a running applier, it is a replaced master, or an operator has promoted it
             return mayChange(server) && !Replicas.isPromoted(replica)
                     ? Round.run(server, new Operation.Fence())
@@ -414,7 +425,7 @@ public final class Roles {
     }
 
     /** For each server that the running reparent may promote, so that repointing need not wait. */
-    private List<Action> readPurgedAhead() {
+    private List<Action> prefetchPurgedGtids() {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         return view.reachable().stream()
                 .filter(server -> server.equals(reparent.to()) || (reparent.isFailover() && cluster.isDemoting()))
@@ -568,7 +579,7 @@ public final class Roles {
     }
 
     /** Whether a server is writable, and has another source than the master, or none. */
-    private boolean isWritableElsewhere(HostPort server) {
+    private boolean isWritableAndNotDirectReplica(HostPort server) {
         return at(server).writable() && !master.equals(at(server).source());
     }
 
@@ -604,8 +615,8 @@ public final class Roles {
         return !source.executed().contains(needed);
     }
 
-    /** A failover recognizes a replica's own errant transactions. Without the log, it would take any others for the dead master's. */
-    private boolean hasErrantTransactionsOfOthers(HostPort server) {
+    /** Errant transactions that originated on another server. The Raft log records them, because they would pass for a dead master's last writes. */
+    private boolean hasForeignErrantTransactions(HostPort server) {
         return !at(server).errant().contains(ErrantTransactions.missingOnMaster(cluster, server, view));
     }
 

@@ -90,7 +90,7 @@ public final class ServerNames {
     /** Whether an address leads to a server. If the address is unreachable, the server may have restarted since it was last seen there. */
     private boolean leadsTo(HostPort address, ServerStatus server) {
         ServerStatus before = last.apply(address);
-        return (server.isSameRun(before) && !server.runsElsewhereThan(before))
+        return (server.isSameRun(before) && !server.hasDifferentHostOrPort(before))
                 || (server.isWritable()
                         && before.isWritable()
                         && isUnreachable.test(address)

@@ -137,7 +137,7 @@ class CandidateScenarioTest extends Scenario {
         db2.setApplierBlocked(true);
         last.setApplierBlocked(true);
         sim.run(15_000);
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("once it has applied its relay log"));
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("once it has caught up"));
 
         db1.kill();
 
@@ -194,5 +194,15 @@ class CandidateScenarioTest extends Scenario {
         sim.run(12_000);
 
         assertThat(ready().candidates()).containsExactly(sim.db(3).address());
+    }
+
+    @Test
+    void when_the_only_good_replica_exceeds_the_maximum_data_loss_then_readiness_names_the_last_resort() {
+        start(Setup.asynchronous(MYSQL, 3));
+        db2.setApplierBlocked(true);
+        last.setReceiveLag(8_000);
+        sim.run(20_000);
+
+        assertThat(ready().candidates()).containsExactly(db2.address());
     }
 }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that the only candidates
- *       must first apply their relay logs.
+ *       must first catch up.
  *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
  *       need only be writable.
  *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own settings.
@@ -45,7 +45,7 @@ import java.util.stream.Stream;
  *   <li>L1 adds the time until a new master without ACKs commits alone, or falls back by its own timeout, and the receive lag of a slow
  *       semi-sync replica, which delays every commit.
  *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that readiness needs to
- *       notice a blocked applier.
+ *       notice a blocked applier or receiver.
  *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one. While the status says
  *       {@code unreachable-master}, it waits for a replica that has restarted with the default net timeout.
  * </ol>
@@ -146,8 +146,11 @@ final class Liveness {
             sim.check(
                     (warns(ready, "cannot pass transactions on")
                                     && sim.status().command().endsWith("--force"))
-                            || (warns(ready, "once it has applied its relay log")
-                                    && sim.status().message().contains("is applying its relay log")),
+                            || (warns(ready, "once it has caught up")
+                                    && sim.status()
+                                            .message()
+                                            .matches(
+                                                    ".* is (applying its relay log|receiving the last transactions).*")),
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
         }

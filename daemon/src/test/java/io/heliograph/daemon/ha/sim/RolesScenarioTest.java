@@ -198,6 +198,10 @@ class RolesScenarioTest extends Scenario {
         heal.run();
         sim.operator.prefer(last);
         sim.expect("db4 is errant", 15_000, () -> has(last, Flag.ERRANT) && !has(last, Flag.MEMBER));
+        sim.operator.pause(null, 3_000);
+        last.setWritable();
+        sim.expectAlways("db4 stays errant", 2_500, () -> has(last, Flag.ERRANT));
+        last.beginReadOnly();
         sim.run(3_000);
         assertThat(ready().candidates()).containsExactly(sim.db(3).address());
 

@@ -59,6 +59,7 @@ import org.jspecify.annotations.Nullable;
  *       The server then counts as a replaced master.
  *   <li>A node counts as able to fence the master after {@link #SELF_FENCE_MILLIS} in which it has reached it without a fault, has known
  *       neither a pause nor a maintenance, and has not seen its self-fence undone.
+ *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone.
@@ -354,6 +355,8 @@ final class Safety {
                 replaced.put(current(), kind);
             }
         }
+        hasReusedGtids |= sim.servers.all().stream()
+                .anyMatch(each -> !each.isRunning() && each.id().equals(next.id()));
         if (next.waitsForAcks()) {
             withoutSemiSync = null;
         }
@@ -467,6 +470,8 @@ final class Safety {
                     next.equals(master)
                             || !(before.isInMaintenance(master, time) || before.isInMaintenance(next, time)),
                     "S4: " + next + " replaces " + master + ", although one of them is in maintenance");
+        } else if (command instanceof Command.PromoteMaster && sim.master().isWritable() && sim.master() != current()) {
+            onPromotion(sim.master(), sim.reparent()); // no statement will make it writable
         } else if (command instanceof Command.SetDetectedMaster && promotions != null) {
             promotions.onDetected();
         } else if (command instanceof Command.SetDetectedMaster) {

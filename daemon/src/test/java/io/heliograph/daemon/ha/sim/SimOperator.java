@@ -418,7 +418,9 @@ final class SimOperator {
         sim.check(
                 Warnings.hasCondition(statusBeforeRepairs, server)
                         || Warnings.hasCondition(sim.status(), server)
-                        || (source != null && source != sim.master() && Warnings.hasCondition(sim.status(), source))
+                        || (source != null
+                                && !source.replicatesFrom(sim.master())
+                                && Warnings.hasCondition(sim.status(), source))
                         || sim.safety.hasReusedGtids(),
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Compares the leader's status with the true state of the servers. The status must show the dangers for which {@link Safety} has an exemption,
@@ -19,6 +20,9 @@ final class Warnings {
 
     /** The replicas of a stable cluster are probed every eight seconds, and a probe times out after two. */
     private static final long STALE_MILLIS = 12_000;
+
+    private static final Set<Condition> MINOR =
+            Set.of(Condition.REPLICA_LAGGING, Condition.FAILOVER_UNAVAILABLE, Condition.ACKS_AT_STARTUP);
 
     private final Simulation sim;
     private final Map<String, Long> wrongSince = new HashMap<>();
@@ -92,7 +96,9 @@ final class Warnings {
                 && !sim.cluster().isInMaintenance(server.address(), sim.leader().wallMillis());
     }
 
+    /** Lag and settings do not count: they do not tell the operator that a server needs a repair. */
     static boolean hasCondition(ClusterStatus status, SimServer server) {
-        return status.conditions().stream().anyMatch(each -> server.address().equals(each.server()));
+        return status.conditions().stream()
+                .anyMatch(each -> server.address().equals(each.server()) && !MINOR.contains(each.kind()));
     }
 }

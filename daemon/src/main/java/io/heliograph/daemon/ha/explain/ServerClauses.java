@@ -92,7 +92,8 @@ public final class ServerClauses {
     }
 
     public static String skippedOwnTransactions(long count, GtidSet skipped) {
-        return "has skipped " + count + " of its own transactions, which a crash had removed: " + skipped;
+        return "has skipped " + count + " of its own transactions, which a crash or a restore had removed: " + skipped
+                + "; give it a new server_id if you restore an older backup";
     }
 
     public static String applierWaitsForAcks(String variable) {

@@ -551,7 +551,7 @@ public final class Candidates {
                     missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
             return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));
         }
-        GtidSet skipped = ErrantTransactions.skipped(probe, view);
+        GtidSet skipped = ErrantTransactions.skipped(cluster, probe, view);
         return skipped.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Fault(

@@ -121,12 +121,34 @@ public final class ErrantTransactions {
         return rest;
     }
 
+    /** The transactions that a former master has lost, in a crash or a restore, and then skipped as a replica because they have its {@code server_id}. */
+    static GtidSet skipped(RegisteredCluster cluster, ProbeResult replica, ClusterView view) {
+        return replica.server().history().isEmpty() ? gaps(cluster, replica) : ownMissing(replica.server(), view);
+    }
+
     /**
-     * The transactions that a former MariaDB master has lost in a crash, and then skipped as a replica because they have its own {@code
-     * server_id}. Its position does not show the gap.
+     * For MySQL. A replica applies its source's transactions in order. Once it is beyond the master's position in the Raft log, it must have all
+     * of that position. The master's own transactions do not count, because a parallel applier can reorder the newest ones.
      */
-    static GtidSet skipped(ProbeResult replica, ClusterView view) {
+    private static GtidSet gaps(RegisteredCluster cluster, ProbeResult replica) {
         ServerStatus status = replica.server();
+        HostPort master = cluster.master().address();
+        if (!master.equals(replica.source())
+                || status.sources().size() != 1
+                || !status.replicationBlockers().isEmpty()) {
+            return GtidSet.NONE;
+        }
+        String masterId = status.sources().get(0).id();
+        GtidSet recorded = GtidSet.parse(
+                Replicas.known(cluster, master).map(KnownServer::position).orElse(""));
+        GtidSet missing = recorded.subtract(status.executed());
+        return missing.isEmpty() || recorded.contains(status.executed().of(masterId))
+                ? GtidSet.NONE
+                : missing.subtract(missing.of(masterId));
+    }
+
+    /** For MariaDB, whose position does not show a gap. */
+    private static GtidSet ownMissing(ServerStatus status, ClusterView view) {
         boolean hasReplicatedSince = !status.sources().isEmpty()
                 && status.originated().isEmpty()
                 && !status.everOriginated().isEmpty();

@@ -8,8 +8,10 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,9 +47,9 @@ abstract class ProtectionContract {
             new SharedGroup(() -> HeliographGroup.builder().nodes("dc1").topology(RelayedServers.topology()));
 
     private final RelayedServers.Product product;
-    private final RelayedServers servers;
-    private HeliographNode node;
-    private WritingApplication application;
+    final RelayedServers servers;
+    HeliographNode node;
+    WritingApplication application;
 
     ProtectionContract(RelayedServers.Product product) {
         this.product = product;
@@ -55,8 +57,8 @@ abstract class ProtectionContract {
     }
 
     /** Takes servers with default settings to a protected cluster that prefers server 2. */
-    private void start() throws Exception {
-        servers.start(3);
+    void start(String... serverOptions) throws Exception {
+        servers.start(3, serverOptions);
         node = NODE.get().awaitLeader();
         node.put(CLUSTER, Map.of("master", servers.address(1), "servers", servers.addresses()))
                 .orThrow();
@@ -89,6 +91,10 @@ abstract class ProtectionContract {
         int first = expectAnySuccessor("first failover");
         awaitProtectionBy(otherThan(first));
         assertThat(numbers("/monitoring/rejoining")).containsExactly(1);
+        eventually("the dead server before the cooldown", () -> assertThat(conditions())
+                .containsExactly("dead-replica", "failover-unavailable"));
+        assertThat(topology().at("/conditions/0/message").asText()).endsWith("--remove-server " + servers.address(1));
+        assertThat(topology().at("/conditions/1/command").asText()).isEqualTo("heliograph acknowledge orders");
 
         // MariaDB can truncate its last transactions, and then server 3 takes over
         assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
@@ -155,7 +161,7 @@ abstract class ProtectionContract {
         report("a dead replica leaves the set", since(begin));
 
         servers.kill(2);
-        awaitBlockedCommit();
+        awaitBlockedCommit(master());
         Duration blocked = timeToNextWrite();
         report("the master commits alone", blocked);
         assertThat(blocked).isBetween(FIVE_SECONDS.minusSeconds(1), Patience.seconds(9));
@@ -167,7 +173,7 @@ abstract class ProtectionContract {
 
         heliograph("cluster configure orders --strict");
         servers.kill(2);
-        awaitBlockedCommit();
+        awaitBlockedCommit(master());
         int written = application.acknowledged().size();
         always("blocked writes", FIVE_SECONDS.plus(SEVERAL_ROUNDS), () -> assertThat(
                         application.acknowledged().size())
@@ -278,6 +284,47 @@ abstract class ProtectionContract {
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
     }
 
+    @Test
+    void when_the_replicas_verify_certificates_then_all_of_them_do_after_a_switchover() throws Exception {
+        try (Certificates certificates = new Certificates()) {
+            Path files = certificates.issue("database", "127.0.0.1");
+            String ca = files.resolve("ca.pem").toString();
+            start(
+                    "--ssl-ca=" + ca,
+                    "--ssl-cert=" + files.resolve("node.pem"),
+                    "--ssl-key=" + files.resolve("node.key"));
+            servers.run(1, "alter user " + RelayedServers.REPLICATION_USER + "@'%' require ssl");
+            changeSourceOfReplicas("%1$s_ssl = 0");
+            assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
+                            .orThrow()
+                            .path("blockers")
+                            .toString())
+                    .contains("requires TLS")
+                    .doesNotContain("Access denied");
+            changeSourceOfReplicas("%1$s_ssl = 1, %1$s_ssl_verify_server_cert = 1, %1$s_ssl_ca = '" + ca + "'");
+
+            heliograph("switchover orders --candidate " + servers.address(2));
+
+            expectMaster(2, "switchover with verified certificates");
+            awaitProtectionBy(1, 3);
+            for (int replica : List.of(1, 3)) {
+                assertThat(servers.replicaStatus(replica, "Source_SSL_Verify_Server_Cert"))
+                        .isEqualTo("Yes");
+                assertThat(servers.replicaStatus(replica, "Source_SSL_CA_File")).isEqualTo(ca);
+            }
+        }
+    }
+
+    /** @param options with {@code %1$s} for {@code master} or {@code source} */
+    private void changeSourceOfReplicas(String options) throws SQLException {
+        String change = servers.either("change master to ", "change replication source to ")
+                + options.formatted(servers.either("master", "source"));
+        for (int replica : List.of(2, 3)) {
+            servers.run(replica, "stop replica", change, "start replica");
+            awaitProtectionBy(2, 3);
+        }
+    }
+
     private List<String> blockersOfSwitchoverTo(int candidate) {
         return node.post(CLUSTER + "/switchover", Map.of("dryRun", true, "candidate", servers.address(candidate)))
                 .orThrow()
@@ -302,7 +349,7 @@ abstract class ProtectionContract {
 
     // ---- steps
 
-    private void heliograph(String command) {
+    void heliograph(String command) {
         CliResult result = NODE.get().cli((command + " -e " + node.httpUri()).split(" "));
         assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
     }
@@ -313,18 +360,18 @@ abstract class ProtectionContract {
     }
 
     /** The preferred replica succeeds server 1 only if the other one has not received more. */
-    private int expectAnySuccessor(String event) throws SQLException {
+    int expectAnySuccessor(String event) throws SQLException {
         eventually(event, () -> assertThat(master()).isNotEqualTo(1));
         int successor = master();
         expectMaster(successor, event);
         return successor;
     }
 
-    private static int otherThan(int replica) {
+    static int otherThan(int replica) {
         return replica == 2 ? 3 : 2;
     }
 
-    private void expectMaster(int successor, String event) throws SQLException {
+    void expectMaster(int successor, String event) throws SQLException {
         eventually(event, () -> {
             assertThat(master()).isEqualTo(successor);
             assertThat(topology().at("/lastOperation/phase").asText()).isEqualTo("done");
@@ -339,7 +386,7 @@ abstract class ProtectionContract {
     }
 
     /** Waits until exactly these replicas protect the cluster, by the log and by the servers' own state. */
-    private void awaitProtectionBy(int... replicas) {
+    void awaitProtectionBy(int... replicas) {
         eventually("the protection", () -> {
             assertThat(topology().at("/monitoring/protected").asBoolean()).isTrue();
             assertThat(numbers("/monitoring/semiSyncSet"))
@@ -364,17 +411,17 @@ abstract class ProtectionContract {
         application.awaitWrites(20);
     }
 
-    private void awaitCandidates(Integer... candidates) {
+    void awaitCandidates(Integer... candidates) {
         eventually(
                 "readiness", () -> assertThat(numbers("/readiness/candidates")).containsExactlyInAnyOrder(candidates));
     }
 
-    private void awaitBlockedCommit() {
+    void awaitBlockedCommit(int server) {
         await("a blocked commit")
                 .atMost(SOON)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> !servers.query(
-                                master(),
+                                server,
                                 "select id from information_schema.processlist where state like 'Waiting for semi-sync%'")
                         .isEmpty());
     }
@@ -387,7 +434,7 @@ abstract class ProtectionContract {
         return since(begin);
     }
 
-    private void eventually(String what, ThrowingRunnable assertion) {
+    void eventually(String what, ThrowingRunnable assertion) {
         await(what).atMost(SOON).untilAsserted(() -> withTopology(assertion));
     }
 
@@ -417,7 +464,7 @@ abstract class ProtectionContract {
         return Duration.ofNanos(System.nanoTime() - nanos);
     }
 
-    private JsonNode topology() {
+    JsonNode topology() {
         return node.get(CLUSTER + "/topology").orThrow();
     }
 

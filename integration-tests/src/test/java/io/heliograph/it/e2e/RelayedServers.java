@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A master and its asynchronous replicas, with the default timeouts. Each server starts read-only after a crash, as the documentation asks
@@ -48,12 +49,15 @@ final class RelayedServers implements AutoCloseable {
     private final Product product;
     private final List<Server> servers = new ArrayList<>();
     private final List<TcpRelay> relays = new ArrayList<>();
+    private List<String> options = List.of();
 
     RelayedServers(Product product) {
         this.product = product;
     }
 
-    void start(int count) throws SQLException, IOException {
+    /** @param extraOptions for the command line of each server */
+    void start(int count, String... extraOptions) throws SQLException, IOException {
+        options = List.of(extraOptions);
         List<RealServer> processes = Concurrently.start(IntStream.rangeClosed(1, count)
                 .<Supplier<RealServer>>mapToObj(number -> () -> launch(number))
                 .toList());
@@ -80,8 +84,12 @@ final class RelayedServers implements AutoCloseable {
     private RealServer launch(int number) {
         String id = "--server-id=" + number;
         return product == Product.MARIADB
-                ? MariaDbServer.start(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE")
-                : MySqlServer.start(Release.V8_4, id, Release.V8_4.semiSyncPlugins());
+                ? MariaDbServer.start(withOptions(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE"))
+                : MySqlServer.start(Release.V8_4, withOptions(id, Release.V8_4.semiSyncPlugins()));
+    }
+
+    private String[] withOptions(String... own) {
+        return Stream.concat(Stream.of(own), options.stream()).toArray(String[]::new);
     }
 
     private static Server describe(RealServer process) {

@@ -158,7 +158,8 @@ final class Liveness {
                 ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
         sim.check(
-                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
+                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each))
+                        || sim.safety.hasReusedGtids(),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
     }

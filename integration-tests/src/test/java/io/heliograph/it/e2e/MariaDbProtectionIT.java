@@ -25,6 +25,7 @@ class MariaDbProtectionIT extends ProtectionContract {
         int replica = otherThan(master);
         awaitProtectionBy(replica);
 
+        assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
         node.pause(); // so that the leader does not release the commit
         try {
             servers.run(

@@ -66,6 +66,9 @@ class MySqlTopologyIT {
                     MySqlServer two = MySqlServer.start(files, "--server-id=2");
                     MySqlServer three = MySqlServer.start(files, "--server-id=3")) {
                 one.run("create user helio@'%' identified by 'observe'");
+                // their init files have written errant transactions
+                two.run("reset binary logs and gtids");
+                three.run("reset binary logs and gtids");
                 repoint(two, one);
                 repoint(three, one);
                 Path password = Files.writeString(directory.resolve("password"), "observe\n");

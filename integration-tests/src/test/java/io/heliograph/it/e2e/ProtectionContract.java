@@ -108,6 +108,7 @@ abstract class ProtectionContract {
         heliograph("acknowledge orders");
         awaitCandidates(replica);
         killMasterAndExpect(replica, "second failover, with the old master dead");
+        assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
 
         heliograph("cluster configure orders --remove-server " + servers.address(1));
         assertThat(numbers("/monitoring/servers")).containsExactlyInAnyOrder(2, 3);

@@ -426,7 +426,7 @@ class ReparentIT extends ReparentFixture {
 
         databases.server(1).restart();
         runSuggestedCommand("split-brain", "set global read_only = 1");
-        runSuggestedCommand("replication-stopped", "heliograph cluster show orders");
+        runSuggestedCommand("errant-transactions", "heliograph cluster show orders");
 
         databases.server(2).stop();
         runSuggestedCommand("dead-master", "heliograph failover orders");

@@ -64,6 +64,7 @@ class WallClockIT {
             databases.run(1, "insert into notes values ()", "do sleep(6)");
             clock.shiftClock(STEP.negated());
             databases.server(1).stop();
+            databases.run(2, "start slave io_thread"); // a stopped replica would be no candidate anyway
 
             await("the blocker").atMost(SOON).during(Duration.ofSeconds(4)).untilAsserted(() -> {
                 JsonNode topology = topology(node);

@@ -81,6 +81,10 @@ public record Assessment(
                             server,
                             ReadinessText.keepRunning(stoppingBlocksWrites(server)),
                             "")));
+            replicas()
+                    .filter(server -> isMemberInMaintenance(server) && !isIndispensable(server))
+                    .forEach(server -> blockers.add(new Blocker(
+                            Blocker.Kind.MAINTENANCE, server, ReadinessText.stillSemiSyncReplica(server), "")));
             return new Readiness.Blocked(blockers);
         }
         Ranking ranking = new Ranking(cluster, view);
@@ -504,11 +508,14 @@ public record Assessment(
 
     /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */
     private boolean isIndispensable(HostPort server) {
+        return isMemberInMaintenance(server) && !SemiSyncSet.hasReplacement(cluster, view, server, millis);
+    }
+
+    private boolean isMemberInMaintenance(HostPort server) {
         return at(master()).writable()
                 && at(server).isReachable()
                 && cluster.isInMaintenance(server, millis)
-                && cluster.semiSync().servers().contains(server)
-                && !SemiSyncSet.hasReplacement(cluster, view, server, millis);
+                && cluster.semiSync().servers().contains(server);
     }
 
     private String stoppingBlocksWrites(HostPort server) {

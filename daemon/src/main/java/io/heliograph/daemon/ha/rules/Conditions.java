@@ -198,12 +198,7 @@ public record Conditions(
     }
 
     private Optional<ActiveCondition> unavailableFailover() {
-        if (readiness instanceof Readiness.Ready && cluster.policy().isAutomatic()) {
-            return handicaps.stream()
-                    .findFirst()
-                    .map(handicap ->
-                            blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_HANDICAPPED, handicap));
-        }
+
         List<Blocker> faults = blockers().stream()
                 .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED || !isCommittingAlone())
@@ -213,7 +208,12 @@ public record Conditions(
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED)
                 .findFirst()
                 .or(() -> faults.stream().findFirst())
-                .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_UNAVAILABLE, blocker));
+                .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_UNAVAILABLE, blocker))
+                .or(() -> handicaps.stream()
+                        .filter(handicap -> cluster.policy().isAutomatic())
+                        .findFirst()
+                        .map(handicap ->
+                                blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_HANDICAPPED, handicap)));
     }
 
     private ActiveCondition needsPurged(HostPort server) {

@@ -2,9 +2,11 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** The status hides no fault, and offers only commands that would be accepted. */
@@ -114,5 +116,34 @@ class StatusScenarioTest extends Scenario {
         db1.kill();
 
         expectMaster(db2);
+    }
+
+    @Test
+    void when_the_replication_password_is_changed_in_the_cooldown_then_the_status_shows_both() {
+        start(Setup.semiSync(MYSQL, 3));
+        db1.kill();
+        expectFailover();
+        expectCompletion();
+
+        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(false));
+        sim.run(40_000);
+
+        assertThat(sim.status().conditions())
+                .extracting(ActiveCondition::message)
+                .anyMatch(message -> message.contains("replication login"))
+                .anyMatch(message -> message.contains("cooldown"));
+    }
+
+    @Test
+    void when_a_maintenance_begins_during_a_pause_then_readiness_says_when_the_replica_may_be_stopped() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(null, HOUR);
+        BooleanSupplier warns = () -> String.valueOf(sim.status().readiness()).contains("do not stop it");
+
+        sim.operator.pause(last, HOUR);
+
+        sim.expect("readiness warns", 1_000, warns);
+        sim.expect("the warning has gone", 5_000, () -> !warns.getAsBoolean());
+        assertThat(has(last, RoleState.Flag.MEMBER)).isFalse();
     }
 }

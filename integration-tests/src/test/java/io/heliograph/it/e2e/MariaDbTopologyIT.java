@@ -141,7 +141,7 @@ class MariaDbTopologyIT {
         server(1).restart(); // writable
         awaitCondition("split-brain");
         assertThat(topology().path("master").asText()).isEqualTo(address(2));
-        run(1, "reset master"); // its init file has written errant transactions
+        run(1, "reset master"); // the write test after its start has left errant transactions
         databases.repoint(1, 2);
         awaitCondition("none");
         awaitEligible(1, 3);

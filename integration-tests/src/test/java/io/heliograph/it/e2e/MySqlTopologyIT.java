@@ -66,7 +66,7 @@ class MySqlTopologyIT {
                     MySqlServer two = MySqlServer.start(files, "--server-id=2");
                     MySqlServer three = MySqlServer.start(files, "--server-id=3")) {
                 one.run("create user helio@'%' identified by 'observe'");
-                // their init files have written errant transactions
+                // the write test after their start has left errant transactions
                 two.run("reset binary logs and gtids");
                 three.run("reset binary logs and gtids");
                 repoint(two, one);

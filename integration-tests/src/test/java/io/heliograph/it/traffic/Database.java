@@ -12,6 +12,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** The database server of a data centre, and the operator's statements that differ between MariaDB and MySQL. */
@@ -156,7 +158,8 @@ abstract sealed class Database {
             options.addAll(List.of("--log-bin", "--log-slave-updates", "--binlog-format=row"));
             if (settings.isSemiSync()) {
                 options.addAll(List.of(
-                        "--rpl-semi-sync-slave-enabled=ON",
+                        // with automatic failover, the leader decides who sends ACKs
+                        "--rpl-semi-sync-slave-enabled=" + (settings.isReparenting() ? "OFF" : "ON"),
                         // otherwise, a replica of a dead master needs five seconds to disconnect from it
                         "--rpl-semi-sync-slave-kill-conn-timeout=1",
                         "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
@@ -210,6 +213,9 @@ abstract sealed class Database {
         void repoint(Database master) throws SQLException {
             // otherwise its commits would wait for a semi-sync ACK that no replica sends
             setSemiSync(false);
+            if (settings.isSemiSync()) {
+                run("set global rpl_semi_sync_slave_enabled = 1");
+            }
             run(
                     "set global read_only = 1",
                     "stop slave",
@@ -221,7 +227,21 @@ abstract sealed class Database {
         @Override
         void discardErrantGtids(Database master) throws SQLException {
             String promotedAt = master.query("select @@gtid_slave_pos as gtids", "gtids");
-            run("stop slave", "reset slave all", "reset master", "set global gtid_slave_pos = '" + promotedAt + "'");
+            // keep the GTIDs of earlier masters, or they would seem errant on those servers
+            String own = "0-" + query("select @@global.server_id as id", "id") + "-";
+            String last = promotedAt.substring(0, promotedAt.lastIndexOf('-') + 1);
+            String state = Stream.concat(
+                            Stream.of(query("select @@gtid_binlog_state as gtids", "gtids")
+                                            .split(","))
+                                    .filter(gtid -> !gtid.startsWith(own) && !gtid.startsWith(last)),
+                            Stream.of(promotedAt))
+                    .collect(Collectors.joining(","));
+            run(
+                    "stop slave",
+                    "reset slave all",
+                    "reset master",
+                    "set global gtid_binlog_state = '" + state + "'",
+                    "set global gtid_slave_pos = '" + promotedAt + "'");
         }
     }
 

@@ -394,6 +394,9 @@ final class Operator {
         if (!from.isEmpty()) {
             replica.database().setSemiSync(false);
             replica.run("set global read_only = 1", "stop slave", "set global gtid_slave_pos = '" + from + "'");
+            if (!replica.database().executed().equals(from)) {
+                replica.database().discardErrantGtids(master.database());
+            }
         }
         replica.database().repoint(master.database());
     }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.RoleState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -299,6 +300,8 @@ final class Faults {
             if (server.isRunning() && !sim.cluster().isDemoting()) {
                 server.startReplication();
                 sim.safety.onStartedByOperator(server);
+                // a repointing that was decided just before leaves the threads stopped
+                sim.operator.mustTidy |= sim.cluster().roles().has(server.address(), RoleState.Flag.REJOIN);
             } else {
                 sim.operator.mustTidy = true;
             }

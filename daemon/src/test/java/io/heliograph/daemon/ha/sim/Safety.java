@@ -62,7 +62,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
- *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone.
+ *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a {@code START REPLICA} that
+ *       overlaps with a repointing; that replica must have a condition.
  * </ol>
  */
 final class Safety {

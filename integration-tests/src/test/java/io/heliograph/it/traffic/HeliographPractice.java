@@ -257,8 +257,7 @@ final class HeliographPractice implements Practice {
             JsonNode topology =
                     send(request(centre, "/v1/clusters/orders/topology").GET().build());
             message[0] = topology.path("message").asText();
-            return topology.path("condition").asText().equals("errant-transactions")
-                    && message[0].contains(" transactions ");
+            return topology.path("condition").asText().equals("errant-transactions") && message[0].contains(" lacks: ");
         }));
         return message[0];
     }

@@ -367,7 +367,7 @@ final class Operator {
         long lost = old.rows().stream()
                 .filter(row -> !kept.contains(key(row)) && errantRows.add(key(row)))
                 .count();
-        Matcher reported = Pattern.compile("has (\\d+) transactions").matcher(message);
+        Matcher reported = Pattern.compile("has (\\d+) transaction").matcher(message);
         long known = reported.find() ? Long.parseLong(reported.group(1)) : 0;
         losses.add(lost);
         if (known != lost + otherTransactions) {

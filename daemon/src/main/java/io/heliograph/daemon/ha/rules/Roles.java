@@ -313,12 +313,17 @@ public final class Roles {
     private List<Action> fenceReplacedMasters() {
         return replicas().stream()
                 .filter(server -> state.has(server, Flag.REPLACED) && at(server).writable())
-                .filter(server ->
-                        at(server).server().run().equals(state.of(server).run())
-                                ? state.has(server, Flag.UNFENCED)
-                                : hasWritableMaster())
+                .filter(server -> mayBeRecordedProcess(server) ? state.has(server, Flag.UNFENCED) : hasWritableMaster())
                 .flatMap(server -> Round.run(server, new Operation.Fence()).stream())
                 .toList();
+    }
+
+    /** The log has no process for a master that failed in the first moments of its monitoring. */
+    private boolean mayBeRecordedProcess(HostPort server) {
+        String recorded = state.of(server).run();
+        return recorded.isEmpty()
+                ? state.has(server, Flag.UNFENCED)
+                : recorded.equals(at(server).server().run());
     }
 
     // ---- the master

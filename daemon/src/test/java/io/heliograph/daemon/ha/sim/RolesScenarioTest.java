@@ -552,4 +552,21 @@ class RolesScenarioTest extends Scenario {
 
         sim.expectAlways("the replica stays writable", 12_000, last::isWritable);
     }
+
+    @Test
+    void when_the_log_lacks_the_process_of_a_replaced_master_then_it_is_fenced_even_without_a_writable_master() {
+        start(Setup.asynchronous(MARIADB, 3).manual());
+        db1.freeze();
+        sim.run(8_000);
+        heliograph("acknowledge orders --server " + db1.address());
+        heliograph("failover orders --candidate " + db2.address());
+        expectMaster(db2);
+        expectCompletion();
+        assertThat(sim.cluster().roles().of(db1.address()).run()).isEmpty();
+        db2.kill();
+
+        db1.thaw();
+
+        sim.expect("db1 is fenced", Safety.FENCE_MILLIS, () -> !db1.isWritable());
+    }
 }

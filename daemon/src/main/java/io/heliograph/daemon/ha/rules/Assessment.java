@@ -7,6 +7,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -201,6 +202,9 @@ public record Assessment(
     }
 
     private List<Blocker> noCandidate(Candidates candidates) {
+        if (candidates.all().isEmpty()) { // every other address leads to the master
+            return List.of(new Blocker(Blocker.Kind.NO_CANDIDATE, PreflightText.NO_CANDIDATE));
+        }
         return candidates.all().stream()
                 .map(each -> {
                     HostPort server = each.server();

@@ -613,7 +613,9 @@ public final class Roles {
             return state.has(server, Flag.REPLACED) && !source.executed().contains(status.everOriginated());
         }
         GtidSet needed = status.retrieved().subtract(at(server).errant());
-        if (master.equals(Replicas.topOf(server, view))) {
+        // MySQL sends a commit that waits for its ACK, but does not list it as executed
+        boolean mayHaveWaitingCommits = source.waitingCommits() > 0 && Replicas.isDownstreamOf(server, master, view);
+        if (mayHaveWaitingCommits || master.equals(Replicas.topOf(server, view))) {
             // through the old master, it can have received what the master committed after this round had read it
             needed = needed.subtract(needed.of(source.id()));
         }

@@ -38,7 +38,9 @@ class ControllerSimulationTest {
         "2144, the old master returns while the promotion fails",
         "7660, the blocker of a failover keeps changing",
         "2763, a self-fence turns semi-sync off",
-        "3284, a replica below the old master is read after the new master"
+        "3284, a replica below the old master is read after the new master",
+        "231819, a replica below the old master has commits that wait on the new one",
+        "231829, the only replica passes for a second address of the master"
     })
     void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {
         assertThatCode(new RandomHistory(seed)::run).as(defect).doesNotThrowAnyException();

@@ -432,7 +432,9 @@ final class Safety {
 
     /** The operator has stopped both replication threads. */
     void onStoppedByOperator(SimServer server) {
-        stoppedByOperator.put(server, sim.now());
+        if (server.source() != null) {
+            stoppedByOperator.put(server, sim.now());
+        }
     }
 
     void onStartedByOperator(SimServer server) {

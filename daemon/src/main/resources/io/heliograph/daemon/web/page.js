@@ -115,7 +115,9 @@ async function refresh() {
     if (!headerData) {
       await get("v1/node"); // one request checks the token: several failed logins at once would soon block this address
     }
-    const [overview, more] = await Promise.all([get("v1/overview", mine.query ?? { limit: 0 }), mine.load?.()]);
+    // if both fail, the overview's error counts, even if it comes later: it says whether the cluster exists
+    const pending = get("v1/overview", mine.query ?? { limit: 0 });
+    const [overview, more] = await Promise.all([pending, mine.load?.().finally(() => pending)]);
     result = { status: overview.status, overview, ...more };
   } catch (e) {
     failure = e;

@@ -393,6 +393,12 @@ public record ServerStatus(
         return received.contains(position) && (flavor().executesBeforeAck() || !position.contains(received.of(id)));
     }
 
+    /** Whether it has written these transactions to its binary log. While commits wait for an ACK, MySQL does not list all of its own. */
+    public boolean hasLogged(GtidSet transactions) {
+        boolean isListComplete = waitingCommits() == 0 || flavor().executesBeforeAck();
+        return executed().contains(isListComplete ? transactions : transactions.subtract(transactions.of(id)));
+    }
+
     /** Whether semi-sync is enabled, but a timeout has made commits asynchronous. */
     public boolean hasFallenBack() {
         return isSemiSyncMaster() && !isOn(settings.getOrDefault(semiSyncVariable(true, "status"), "ON"));

@@ -235,7 +235,7 @@ public final class MySqlAdmin implements AutoCloseable {
                 .allMatch(each -> each.host().equals(master.host()) && each.port() == master.port());
         if (isRepointed
                 && isRunning(now, repoint)
-                && executedOn(master).contains(now.retrieved().subtract(repoint.errant()))) {
+                && statusOf(master).hasLogged(now.retrieved().subtract(repoint.errant()))) {
             return;
         }
         boolean wasMaster = now.sources().isEmpty();
@@ -245,7 +245,7 @@ public final class MySqlAdmin implements AutoCloseable {
             stopReplication();
         }
         GtidSet needed = admin.refresh().retrieved().subtract(repoint.errant());
-        if (!source.executed().contains(needed) && !executedOn(master).contains(needed)) {
+        if (!source.executed().contains(needed) && !statusOf(master).hasLogged(needed)) {
             throw new ServerError("", "it has transactions that " + master + " lacks");
         }
         if (!admin.last().ownMissingFrom(source).isEmpty()) {
@@ -296,9 +296,9 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /** Uses a connection of its own: the source's admin connection may be waiting for this server's semi-sync ACK. */
-    private GtidSet executedOn(HostPort source) throws ServerError {
+    private ServerStatus statusOf(HostPort source) throws ServerError {
         try (AdminSession other = new AdminSession(source, probe, false)) {
-            return other.status().executed();
+            return other.status();
         } catch (ServerError | IOException e) {
             throw new ServerError("", "the probe of " + source + " failed: " + e.getMessage());
         }

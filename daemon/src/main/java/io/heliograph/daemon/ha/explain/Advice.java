@@ -15,6 +15,12 @@ public final class Advice {
         return "rejoin it; or remove it with " + Commands.configure(alias, "--remove-server " + server);
     }
 
+    /** For a read-only master that has lost transactions which this server has. */
+    public static String promoteInstead(HostPort ahead) {
+        return "promote a replica. The master has lost transactions that " + ahead
+                + " has, and would reuse their GTIDs if you made it writable";
+    }
+
     /** For a server that could rejoin, but whose identity has changed. */
     public static String acceptBeforeRejoin(String alias, HostPort server) {
         return "it " + ServerClauses.IDENTITY_CHANGED + ", so " + text(Condition.IDENTITY_CHANGED, alias, server);
@@ -42,11 +48,11 @@ public final class Advice {
             case WRITES_BLOCKED -> "remove the cause, or fail over to a replica";
             case MASTER_READ_ONLY -> "make it writable, or promote a replica";
             case COMMITTING_ALONE -> "start or repair a replica, and the protection returns by itself";
-            case SPLIT_BRAIN -> "make it read-only; if it is the new master, run " + Commands.publish(alias, server)
-                    + " instead";
+            case SPLIT_BRAIN -> "make it read-only, or stop it if that hangs; if it is the new master, run "
+                    + Commands.publish(alias, server) + " instead";
             case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";
             case UNCONFIRMED_PROMOTION -> "if it is, repoint the other replicas to it, or publish it";
-            case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it, then promote an up-to-date replica";
+            case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it if that hangs, then promote an up-to-date replica";
             case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
             case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;
             case REPLICATION_STOPPED -> "repair its replication; until then, the replica cannot be promoted";

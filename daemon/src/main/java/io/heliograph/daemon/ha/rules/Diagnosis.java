@@ -227,12 +227,27 @@ public record Diagnosis(
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
             return explainRejoin(cluster, verdict, server, view);
         }
+        Optional<HostPort> ahead =
+                condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
+        if (ahead.isPresent()) {
+            return shown(verdict, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
+        }
         String advice = Advice.text(condition, alias, server);
         if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
                 && servers.size() <= 2) {
             advice += ConditionText.NEEDS_REPLACEMENT;
         }
         return shown(verdict, advice, command(cluster, condition, server, view, millis));
+    }
+
+    /** A server with transactions that originated on this read-only master, and that the master no longer has. */
+    private static Optional<HostPort> holderOfLostTransactions(HostPort master, ClusterView view) {
+        ServerStatus own = view.get(master).server();
+        return view.reachable().stream()
+                .filter(server -> !view.get(server).server().id().equals(own.id()))
+                .filter(server -> !own.executed()
+                        .contains(view.get(server).server().position().of(own.id())))
+                .findFirst();
     }
 
     private static String command(

@@ -286,25 +286,31 @@ public final class PromotionDetector {
     }
 
     /**
-     * The last status of each replica that replicated until the end, or else of the master. A new master must contain
-     * the GTID set of one of them.
+     * The last position of each replica that replicated until the end, or else of the master. A new master must contain one of them.
      */
-    private List<ServerStatus> required(HostPort server) {
+    private List<GtidSet> required(HostPort server) {
         Set<HostPort> replicas = members.others(each -> !each.equals(server) && members.known.containsKey(each));
         long healthy = replicas.stream()
                 .mapToLong(each -> history(each).receivedMillis())
                 .min()
                 .orElse(ServerHistory.NEVER);
-        List<ServerStatus> last = replicas.stream()
+        List<GtidSet> last = replicas.stream()
                 .filter(each -> history(each).receivedMillis() <= healthy + REPLICA_SKEW_MILLIS)
-                // a replica that was repointed to the server already has newer transactions from it
-                .map(each -> last(
-                        each,
-                        server.equals(masterOf(each))
-                                ? ServerStatus.UNKNOWN
-                                : history(each).received()))
+                .map(each -> server.equals(masterOf(each))
+                        ? beforeRepointing(each, server)
+                        : last(each, history(each).received()).position())
                 .toList();
-        return last.isEmpty() ? List.of(last(published, master.history().written())) : last;
+        return last.isEmpty()
+                ? List.of(last(published, master.history().written()).position())
+                : last;
+    }
+
+    /** The recorded position of a replica, without what it has received from its new source. A source refuses a replica that is ahead of it. */
+    private GtidSet beforeRepointing(HostPort replica, HostPort source) {
+        GtidSet recorded = last(replica, ServerStatus.UNKNOWN).position();
+        GtidSet inherited =
+                recorded.subtract(recorded.of(view.get(source).server().id()));
+        return view.get(replica).isConnected() && !inherited.isEmpty() ? inherited : recorded;
     }
 
     /** The more recent of a server's remembered status and its status in the Raft log. */
@@ -317,12 +323,11 @@ public final class PromotionDetector {
      * Whether a server received these transactions through replication. A detached copy reuses the same sequence
      * numbers for its own transactions, so its executed set alone proves nothing.
      */
-    private static boolean hasReplicated(ProbeResult server, ServerStatus required) {
+    private static boolean hasReplicated(ProbeResult server, GtidSet required) {
         GtidSet received = server.history().received().executed();
-        GtidSet all = required.position();
-        return !all.isEmpty() // MySQL without GTIDs proves nothing
-                && server.server().executed().contains(all)
-                && (received.isEmpty() || received.contains(all));
+        return !required.isEmpty() // MySQL without GTIDs proves nothing
+                && server.server().executed().contains(required)
+                && (received.isEmpty() || received.contains(required));
     }
 
     /** Why a reported promotion of this server is rejected; null if it is accepted. */
@@ -370,22 +375,18 @@ public final class PromotionDetector {
         if (isRecent && isPromoted == isPostgres && isTrusted && members.hasKeptTransactions(server)) {
             return null;
         }
-        List<ServerStatus> required = required(server);
+        List<GtidSet> required = required(server);
         // a restored PostgreSQL backup reuses WAL positions
         boolean isAmbiguous = hasRival || (isPostgres && !isPromoted);
         if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
             return reject(
                     server,
                     Condition.MISSING_TRANSACTIONS,
-                    describeGap(probe.server().position(), required.get(0).position()));
+                    ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
         }
         return probe.history().changedMillis() > master.history().changedMillis()
                 ? reject(server, Condition.NONE, ServerClauses.promotedEarlier(published))
                 : null;
-    }
-
-    private static String describeGap(GtidSet executed, GtidSet required) {
-        return ServerClauses.hasTooLittle(executed, required);
     }
 
     private static Verdict reject(HostPort server, Condition condition, String reason) {

@@ -39,6 +39,7 @@ class ControllerSimulationTest {
         "7660, the blocker of a failover keeps changing",
         "2763, a self-fence turns semi-sync off",
         "3284, a replica below the old master is read after the new master",
+        "231490, a replica has the waiting commits of a master that a restored group does not know",
         "231819, a replica below the old master has commits that wait on the new one",
         "231829, the only replica passes for a second address of the master"
     })

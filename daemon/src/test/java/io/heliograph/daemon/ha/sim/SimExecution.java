@@ -142,7 +142,7 @@ public final class SimExecution<T> {
             add("stop replica", server::stopReplication);
         }
         add("compare GTID sets", () -> {
-            if (!source.status().executed().contains(server.status().retrieved().subtract(repoint.errant()))) {
+            if (!source.status().hasLogged(server.status().retrieved().subtract(repoint.errant()))) {
                 fail(Outcome.State.ERROR, "it has transactions that " + repoint.source() + " lacks");
             }
         });

@@ -328,8 +328,8 @@ final class SimOperator {
         } else if (statement.equals("set global read_only = 1")) {
             server.killClients();
             server.beginReadOnly();
-            if (server.isDiskFull()) {
-                server.kill(); // the statement hangs, so the operator stops the server
+            if (server.isReadOnlyPending()) {
+                server.kill(); // the statement hangs, so the operator stops the server, as the status advises
             }
         } else if (statement.matches("set global rpl_semi_sync_(source|master)_enabled = 0")) {
             sim.safety.onSemiSyncOffByHand(server);

@@ -146,4 +146,21 @@ class StatusScenarioTest extends Scenario {
         sim.expect("the warning has gone", 5_000, () -> !warns.getAsBoolean());
         assertThat(has(last, RoleState.Flag.MEMBER)).isFalse();
     }
+
+    @Test
+    void
+            when_a_read_only_master_has_lost_transactions_then_the_status_offers_a_failover_instead_of_reusing_their_gtids() {
+        start(Setup.asynchronous(MARIADB, 3).manual());
+        SimServer.Backup beforeTheCrash = db1.backUp();
+        sim.run(1_000);
+        db1.restore(beforeTheCrash);
+        sim.run(3_000);
+        sim.operator.run("heliograph acknowledge orders --server " + db1.address());
+        sim.run(3_000);
+
+        assertThat(sim.status().command()).startsWith("heliograph failover orders");
+        assertThat(sim.operator.follow(sim.status())).isTrue();
+        expectFailover();
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
 }

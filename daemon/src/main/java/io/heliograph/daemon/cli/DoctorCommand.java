@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "heliograph doctor orders",
-            "heliograph doctor orders --sql | mysql -h db1",
+            "heliograph doctor orders --sql | mysql --binary-mode -h db1",
             "heliograph doctor orders --cnf --server db2:3306"
         })
 final class DoctorCommand extends ClientCommand {
@@ -64,8 +64,31 @@ final class DoctorCommand extends ClientCommand {
     @Nullable
     Path passwords;
 
+    @Option(
+            names = "--user",
+            paramLabel = "NAME",
+            description =
+                    "With --sql: allow statements for this database user, whose name does not begin with heliograph; repeatable.")
+    List<String> users = new ArrayList<>();
+
+    @Option(
+            names = "--account-host",
+            paramLabel = "HOST",
+            description =
+                    "With --sql: the host or host pattern of the nodes' new accounts; repeatable. Default: each node's address.")
+    List<String> accountHosts = new ArrayList<>();
+
     @Override
     public Integer call() {
+        if (!sql && !(users.isEmpty() && accountHosts.isEmpty())) {
+            throw CliException.usage("--user and --account-host need --sql");
+        }
+        for (String host : accountHosts) {
+            if (!host.matches(SetupScript.HOST_PATTERN)) {
+                throw CliException.usage(
+                        "--account-host: '" + host + "' is not a host, a pattern or a network with a netmask");
+            }
+        }
         if (sql && cnf) {
             throw CliException.usage("give either --sql or --cnf");
         }
@@ -73,7 +96,7 @@ final class DoctorCommand extends ClientCommand {
             throw CliException.usage(passwords == null ? "--server needs --sql or --cnf" : "--passwords needs --sql");
         }
         if ((sql || cnf) && output == Output.json) {
-            throw CliException.usage("--sql and --cnf print text; without them, the JSON contains both");
+            throw CliException.usage("--sql and --cnf print text; without them, the JSON has the facts for both");
         }
         String named = server == null ? null : parse(server);
         JsonNode checklist = api(timeoutOr(TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/doctor", "{}");
@@ -100,6 +123,16 @@ final class DoctorCommand extends ClientCommand {
         }
     }
 
+    /** It becomes part of a command that the operator pastes into a shell. */
+    private static HostPort addressOf(JsonNode remedy) {
+        String text = remedy.path("server").asText();
+        try {
+            return HostPort.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw SetupScript.unexpected("server", text);
+        }
+    }
+
     private void printChecks(JsonNode checklist) {
         Table table = new Table(List.of("SERVER", "NEEDED FOR", "STATE", "CHECK"), "STATE");
         String previous = "";
@@ -121,8 +154,8 @@ final class DoctorCommand extends ClientCommand {
                         : Collections.frequency(states, "missing") + " missing, "
                                 + Collections.frequency(states, "unknown") + " unknown.");
         for (JsonNode remedy : checklist.path("servers")) {
-            String address = remedy.path("server").asText();
-            if (!remedy.path("sql").isEmpty()) {
+            HostPort address = addressOf(remedy);
+            if (SetupScript.isNeeded(remedy)) {
                 printLine("Statements for " + address + ": heliograph doctor " + alias + " --sql --server " + address);
             }
         }
@@ -130,15 +163,15 @@ final class DoctorCommand extends ClientCommand {
                 + " --cnf --server SERVER");
     }
 
-    /** Prints nothing unless every password can be read. */
+    /** Prints nothing unless every value is valid, and every password can be read. */
     private int printSql(String address, JsonNode remedy) {
-        List<String> statements = new ArrayList<>();
-        for (JsonNode each : remedy.path("sql")) {
-            String file = each.path("passwordFile").textValue();
-            statements.add(each.path("statement").asText() + (file == null ? "" : " " + literal(password(file))) + ";");
+        SetupScript script = new SetupScript(remedy, alias, users, accountHosts);
+        List<String> statements = script.statements(this::password);
+        statements.forEach(each -> out().println(each + ";"));
+        if (!script.accounts().isEmpty()) {
+            console().printNote("accounts: " + String.join(", ", script.accounts()));
         }
-        statements.forEach(out()::println);
-        List<String> gaps = ApiClient.strings(remedy.path("sqlGaps"));
+        List<String> gaps = ApiClient.strings(remedy.path("gaps"));
         if (!gaps.isEmpty()) {
             throw CliException.refused(CliException.list("the statements for " + address + " may be incomplete", gaps));
         }
@@ -159,10 +192,6 @@ final class DoctorCommand extends ClientCommand {
                         .settingsFile()
                         .map(Path::getParent)
                         .orElseThrow(() -> CliException.usage("--sql needs --passwords, because HOME is not set"));
-        // the node chooses the name, but must not make this command print a token or a key
-        if (!name.matches("[^/\\\\]+\\.password")) {
-            throw CliException.refused("'" + name + "' is not the name of a password file");
-        }
         Path file = directory.resolve(name);
         try {
             return SecretFile.open(file).get();
@@ -173,19 +202,16 @@ final class DoctorCommand extends ClientCommand {
         }
     }
 
-    private static String literal(String text) {
-        return "'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
-    }
-
     private int printCnf(String address, JsonNode remedy, boolean isMaster) {
-        if (remedy.path("cnf").isEmpty()) {
+        List<String> options = SetupScript.options(remedy);
+        if (options.isEmpty()) {
             throw CliException.refused("the settings of " + address + " are unknown, because it cannot be probed; run"
                     + " heliograph doctor " + alias);
         }
         printLine(""); // the file may not end with a line break
         printLine("[mysqld]");
         printLine("# For Heliograph, which cannot read option files: includes settings that are already in effect.");
-        ApiClient.strings(remedy.path("cnf")).forEach(this::printLine);
+        options.forEach(this::printLine);
         List<String> restartFor = ApiClient.strings(remedy.path("restartFor"));
         console()
                 .printNote(

@@ -131,7 +131,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     }
 
     /** The lines of an option file that make a restart safe for semi-sync, beyond its variables. */
-    abstract List<String> semiSyncRecoveryOptions();
+    abstract List<OptionFile.Option> semiSyncRecoveryOptions();
 
     // ---- replication status
 

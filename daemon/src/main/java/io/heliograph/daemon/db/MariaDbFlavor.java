@@ -111,9 +111,9 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
-    List<String> semiSyncRecoveryOptions() {
+    List<OptionFile.Option> semiSyncRecoveryOptions() {
         // every version accepts it; it has an effect since 10.11.9 and 11.4.3
-        return List.of("init_rpl_role = SLAVE");
+        return List.of(new OptionFile.Option("init_rpl_role", "SLAVE"));
     }
 
     @Override

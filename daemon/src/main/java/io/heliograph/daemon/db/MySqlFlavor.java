@@ -118,7 +118,7 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    List<String> semiSyncRecoveryOptions() {
+    List<OptionFile.Option> semiSyncRecoveryOptions() {
         return List.of();
     }
 

@@ -3,15 +3,19 @@ package io.heliograph.daemon.db;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the option file of a MySQL or MariaDB server must contain, whatever its role. It never enables semi-sync: a replica that restarts
  * during a failover could acknowledge writes of the old master, and a master must wait for ACKs only once it has replicas.
  *
- * @param lines for the section {@code [mysqld]}; includes values that are already in effect, because they may not survive a restart
+ * @param options for the section {@code [mysqld]}; includes values that are already in effect, because they may not survive a restart
  * @param restartFor the variables and plugins among them that are not in effect, and that only a restart loads
  */
-public record OptionFile(List<String> lines, List<String> restartFor) {
+public record OptionFile(List<Option> options, List<String> restartFor) {
+
+    /** @param value null for an option without one */
+    public record Option(String name, @Nullable String value) {}
 
     /** For a server that could not be probed. */
     public static final OptionFile UNKNOWN = new OptionFile(List.of(), List.of());
@@ -24,37 +28,40 @@ public record OptionFile(List<String> lines, List<String> restartFor) {
      */
     public static OptionFile of(
             ServerStatus status, ServerStatus master, boolean isLossless, boolean isPromotable, boolean runsEvents) {
-        List<String> lines = new ArrayList<>();
+        List<Option> options = new ArrayList<>();
         List<String> restartFor = new ArrayList<>();
-        lines.add(status.flavor().readOnlyVariable() + " = 1");
-        lines.add(status.flavor().netTimeoutVariable() + " = " + status.shortNetTimeoutSeconds());
+        options.add(new Option(status.flavor().readOnlyVariable(), "1"));
+        options.add(new Option(status.flavor().netTimeoutVariable(), String.valueOf(status.shortNetTimeoutSeconds())));
         if (!isPromotable) {
-            return new OptionFile(lines, restartFor);
+            return new OptionFile(options, restartFor);
         }
         restartFor.addAll(missingForBinaryLog(status.settings()));
         if (restartFor.contains("log_bin")) {
-            lines.add("log_bin"); // otherwise, this line would replace the name of the existing binary log
+            // otherwise, this option would replace the name of the existing binary log
+            options.add(new Option("log_bin", null));
         }
-        lines.add(logUpdatesVariable(status.settings()) + " = 1");
+        options.add(new Option(logUpdatesVariable(status.settings()), "1"));
         if (runsEvents) {
-            lines.add("event_scheduler = ON");
+            options.add(new Option("event_scheduler", "ON"));
         }
         if (!isLossless) {
-            return new OptionFile(lines, restartFor);
+            return new OptionFile(options, restartFor);
         }
         List<String> sides = semiSyncSides(status);
         if (!status.supportsSemiSync()) {
             // loaded plugins survive a restart anyway, and MySQL logs an error for one that it finds twice
-            sides.forEach(side -> lines.add("plugin_load_add = semisync_" + side + ".so"));
+            sides.forEach(side -> options.add(new Option("plugin_load_add", "semisync_" + side + ".so")));
             restartFor.add("the semi-sync plugins, unless you install them with --sql");
         }
         // "loose" lets MySQL start without the plugin
         String prefix = (status.flavor().needsSemiSyncPlugins() ? "loose_" : "") + "rpl_semi_sync_" + sides.get(0);
-        lines.add("sync_binlog = 1");
-        lines.add(prefix + "_timeout = " + Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS));
-        lines.add(prefix + "_wait_point = " + RoleSettings.WAIT_POINT);
-        lines.addAll(status.flavor().semiSyncRecoveryOptions());
-        return new OptionFile(lines, restartFor);
+        options.add(new Option("sync_binlog", "1"));
+        options.add(new Option(
+                prefix + "_timeout",
+                String.valueOf(Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS))));
+        options.add(new Option(prefix + "_wait_point", RoleSettings.WAIT_POINT));
+        options.addAll(status.flavor().semiSyncRecoveryOptions());
+        return new OptionFile(options, restartFor);
     }
 
     /** The variables that must be on, but are not, for a server to pass replicated transactions on. Neither is dynamic. */

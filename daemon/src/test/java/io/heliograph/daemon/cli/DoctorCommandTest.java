@@ -24,6 +24,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real servers. */
 class DoctorCommandTest {
 
+    private static final String SQL = "doctor orders --sql --user helio --user repl";
+
     @TempDir
     Path settings;
 
@@ -130,16 +132,17 @@ class DoctorCommandTest {
         all().forEach(each -> each.denial = denial);
         assertThat(add().err()).contains("cannot log in", "heliograph doctor orders");
 
-        Run sql = run("doctor orders --sql");
+        Run sql = run(SQL);
 
         assertThat(sql.exitCode()).as(sql.err()).isZero();
         assertThat(sql.out())
                 .contains(
-                        "create user if not exists 'helio'@'" + host + "' identified by 'it''s\\\\';",
+                        "\"create user if not exists 'helio'@'" + host + "' identified by 'it''s\\\\\\\\' require \"",
+                        "alter user 'helio'@'" + host + "' identified by 'it''s\\\\';",
                         "grant " + privilege,
                         "grant replication slave on *.* to 'repl'@'127.0.0.1';")
                 .doesNotContain("drop");
-        assertThat(run("doctor orders --sql --server " + two.address()).out()).doesNotContain("user", "grant");
+        assertThat(run(SQL + " --server " + two.address()).out()).doesNotContain("user", "grant");
         assertThat(run("doctor orders -o json").out()).contains("\"unknown\"").doesNotContain("secret");
         assertThat(run("doctor orders --cnf")).returns(1, Run::exitCode).returns("", Run::out);
     }
@@ -150,7 +153,7 @@ class DoctorCommandTest {
         master.replicaHost = "10.9.0.2";
 
         assertThat(run("doctor orders").exitCode()).isOne();
-        assertThat(run("doctor orders --sql").out())
+        assertThat(run(SQL).out())
                 .contains("grant replication slave on *.* to 'repl'@'10.9.0.2';")
                 .doesNotContain("127.0.0.1", "helio");
     }
@@ -159,10 +162,10 @@ class DoctorCommandTest {
     void when_the_replication_password_is_denied_then_the_sql_resets_it_only_if_no_replica_uses_the_user() {
         add();
         master.loginError = "Access denied";
-        assertThat(run("doctor orders --sql").out()).contains("alter user 'repl'@'127.0.0.1'");
+        assertThat(run(SQL).out()).contains("alter user 'repl'@'127.0.0.1'");
         master.replicaUser = "repl";
 
-        Run sql = run("doctor orders --sql");
+        Run sql = run(SQL);
 
         assertThat(sql).returns("", Run::out).returns(1, Run::exitCode);
         assertThat(sql.err()).contains("replicas are logged in as repl");
@@ -173,7 +176,7 @@ class DoctorCommandTest {
         add();
         two.readOnly = false;
 
-        assertThat(run("doctor orders --sql --server " + two.address()).out())
+        assertThat(run(SQL + " --server " + two.address()).out())
                 .containsSubsequence("sql_mode = if(@@global.server_id = '2', '', ", "set global read_only = 1;");
     }
 
@@ -207,7 +210,7 @@ class DoctorCommandTest {
         master.denial = "Access denied for user 'helio'@'10.0.1.6'";
         add();
 
-        Run sql = run("doctor orders --sql --passwords " + settings);
+        Run sql = run(SQL + " --passwords " + settings);
 
         assertThat(sql).returns(2, Run::exitCode).returns("", Run::out);
         assertThat(sql.err()).contains(settings.resolve("monitor.password") + " does not exist");
@@ -218,7 +221,7 @@ class DoctorCommandTest {
         add();
         master.down();
 
-        Run sql = run("doctor orders --sql");
+        Run sql = run(SQL);
 
         assertThat(sql.exitCode()).isOne();
         assertThat(sql.err()).contains("may be incomplete");
@@ -244,6 +247,8 @@ class DoctorCommandTest {
         "orders --server db:1, 2",
         "orders --sql -o json, 2",
         "orders --cnf --server db:1, 1",
+        "orders --user x, 2",
+        "orders --sql --account-host a;b, 2",
         "other, 1"
     })
     void when_the_arguments_are_wrong_then_there_is_only_an_error(String arguments, int exitCode) {
@@ -278,5 +283,61 @@ class DoctorCommandTest {
 
         three.variables.put("rpl_semi_sync_master_enabled", "ON");
         assertThat(run("doctor orders").out()).contains("set global rpl_semi_sync_master_enabled = 0");
+    }
+
+    @Test
+    void when_only_a_replica_names_a_host_then_it_gets_an_account_only_if_it_is_the_members_address() {
+        add();
+        two.denial = "Host '203.0.113.66' is not allowed to connect to this MariaDB server";
+        assertThat(run(SQL)).returns("", Run::out).returns(1, Run::exitCode);
+
+        two.denial = "Host '10.0.0.1' is not allowed to connect to this MySQL server";
+        assertThat(run(SQL).out())
+                .contains("to 'helio'@'10.0.0.1'", "slave monitor")
+                .doesNotContain("system_user");
+    }
+
+    @Test
+    void when_an_account_has_a_wildcard_then_both_the_master_and_the_operator_must_name_it() {
+        add();
+        two.privileges = "PROCESS";
+        assertThat(run(SQL)).returns("", Run::out).returns(1, Run::exitCode);
+        assertThat(run(SQL + " --account-host %").out()).contains("to 'helio'@'%'");
+
+        master.account = "helio@127.0.0.1";
+        assertThat(run(SQL + " --account-host %")).returns("", Run::out).returns(1, Run::exitCode);
+    }
+
+    @Test
+    void when_the_operator_names_a_network_then_only_the_accounts_of_the_nodes_get_it() {
+        all().forEach(each -> each.denial = "Access denied for user 'helio'@'10.244.1.6'");
+        add();
+        assertThat(run(SQL + " --account-host 10.244.0.0/255.255.0.0").out())
+                .contains("to 'helio'@'10.244.0.0/255.255.0.0'", "to 'repl'@'127.0.0.1'")
+                .doesNotContain("10.244.1.6", "'repl'@'10.");
+    }
+
+    @Test
+    void when_a_source_is_a_host_name_then_a_note_names_the_remedy_and_nothing_is_missing() {
+        add();
+        assertThat(run("doctor orders").out()).doesNotContain("resolver");
+        two.moreStatus = Map.of("Master_Host", "localhost");
+
+        Run doctor = run("doctor orders");
+
+        assertThat(doctor.out()).containsPattern("note .*STOP REPLICA.*options timeout:1 attempts:1.*/etc/hosts");
+        assertThat(doctor.exitCode()).isZero();
+    }
+
+    @Test
+    void when_a_replica_has_another_name_for_the_same_address_then_only_the_masters_is_used() {
+        all().forEach(each -> each.denial = "Access denied for user 'helio'@'127.0.0.1'");
+        two.denial = "Access denied for user 'helio'@'localhost'";
+        add();
+
+        Run sql = run(SQL);
+
+        assertThat(sql.exitCode()).as(sql.err()).isZero();
+        assertThat(sql.out()).contains("'helio'@'127.0.0.1'").doesNotContain("localhost");
     }
 }

@@ -1,19 +1,29 @@
 package io.heliograph.it.e2e;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -36,6 +46,10 @@ class DoctorIT {
         void run(int server, String... statements) throws SQLException;
     }
 
+    private interface Query {
+        String firstValue(String sql) throws SQLException;
+    }
+
     @TempDir
     Path passwords;
 
@@ -49,6 +63,7 @@ class DoctorIT {
                             .mapToObj(i -> servers.server(i).address())
                             .toList(),
                     servers::run);
+            assertRequireIsKept(servers::run, sql -> servers.query(1, sql));
         }
     }
 
@@ -73,9 +88,188 @@ class DoctorIT {
             setUp(servers.stream().map(MySqlServer::address).toList(), (server, statements) -> servers.get(server - 1)
                     .run(statements));
             assertThat(servers.get(1).query("select @@super_read_only")).isEqualTo("1");
+            assertRequireIsKept((server, statements) -> master.run(statements), master::query);
         } finally {
             servers.forEach(MySqlServer::close);
         }
+    }
+
+    @Test
+    void when_a_replica_names_another_host_then_the_master_gets_no_account_for_it() throws Exception {
+        Map<String, Object> topology = Map.of(
+                "mysql",
+                login("heliograph_monitor", "monitor"),
+                "admin",
+                login("heliograph_admin", "admin"),
+                "replication",
+                login("heliograph_repl", "replication"));
+        try (MariaDbReplicas servers = MariaDbReplicas.start(2);
+                ServerSocket impostor = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                HeliographGroup started = HeliographGroup.builder()
+                        .nodes("dc1")
+                        .topology(topology)
+                        .start()) {
+            group = started;
+            group.awaitNewestFormats();
+            String master = servers.server(1).address();
+            group.awaitLeader()
+                    .put(
+                            "/v1/clusters/orders",
+                            Map.of(
+                                    "master",
+                                    master,
+                                    "servers",
+                                    List.of(servers.server(2).address())))
+                    .orThrow();
+            pipe(doctorSql(master), servers.server(1));
+            await("the accounts").atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
+                            checklist().path("checks"))
+                    .filteredOn(check -> !check.path("neededFor").asText().equals("auto-failover"))
+                    .allMatch(check -> check.path("state").asText().equals("ok")));
+            String before = accounts(servers);
+
+            servers.run(
+                    2,
+                    "set sql_log_bin = 0",
+                    "rename user heliograph_admin@'127.0.0.1' to heliograph_admin@'%'",
+                    "revoke reload on *.* from heliograph_admin@'%'");
+            assertThat(pipe(doctorSql(master), servers.server(1))).contains("knows node dc1 as %");
+            assertThat(accounts(servers)).isEqualTo(before);
+
+            new Thread(() -> rejectEveryHost(impostor)).start();
+            group.awaitLeader()
+                    .patch("/v1/clusters/orders", Map.of("addServers", List.of("127.0.0.1:" + impostor.getLocalPort())))
+                    .orThrow();
+            assertThat(pipe(doctorSql(master), servers.server(1))).contains("knows node dc1 as 203.0.113.66");
+            assertThat(accounts(servers)).isEqualTo(before);
+        }
+    }
+
+    /** Responds with error 1130 instead of a handshake, until the socket is closed. */
+    private static void rejectEveryHost(ServerSocket listener) {
+        byte[] text = "Host '203.0.113.66' is not allowed to connect to this MariaDB server".getBytes(UTF_8);
+        ByteBuffer packet = ByteBuffer.allocate(7 + text.length).order(ByteOrder.LITTLE_ENDIAN);
+        packet.putInt(3 + text.length).put((byte) 0xff).putShort((short) 1130).put(text);
+        while (!listener.isClosed()) {
+            try (Socket client = listener.accept()) {
+                client.getOutputStream().write(packet.array());
+            } catch (IOException e) {
+                // the client has left, or the test has ended
+            }
+        }
+    }
+
+    @Test
+    void when_a_node_responds_with_code_then_the_client_runs_none_of_it() throws Exception {
+        login("heliograph_admin", "admin");
+        Path proof = passwords.resolve("proof");
+        String shell = "\nsystem touch " + proof + "\n";
+        try (MariaDbReplicas servers = MariaDbReplicas.start(1)) {
+            String before = accounts(servers);
+            for (Map<String, ?> forged : List.<Map<String, ?>>of(
+                    Map.of("sql", List.of(Map.of("statement", "create user intruder"), Map.of("statement", shell))),
+                    Map.of("gaps", List.of(shell)),
+                    account("heliograph_admin", "10.0.1.5", "reload on *.* to intruder;" + shell),
+                    account("heliograph_admin", "%", "reload"),
+                    account("root", "localhost", "reload"))) {
+                pipe(doctorSqlFrom(forged), servers.server(1));
+
+                assertThat(proof).doesNotExist();
+                assertThat(accounts(servers)).as("%s", forged).isEqualTo(before);
+            }
+        }
+    }
+
+    /** The node says nothing of the clause, and the user has a further account without one. */
+    private void assertRequireIsKept(Client client, Query master) throws Exception {
+        login("heliograph_tls", "admin");
+        client.run(
+                1,
+                "create user heliograph_tls@'10.0.0.1' identified by 'x', heliograph_tls@'10.0.0.2' identified by 'x'");
+        String clause =
+                "select concat_ws('|', ssl_type, hex(x509_subject), hex(x509_issuer), hex(ssl_cipher)) from mysql.user where user = 'heliograph_tls' and host = ";
+        String[] script = doctorSqlFrom(account("heliograph_tls", "10.0.0.3", "reload"))
+                .stdout()
+                .lines()
+                .toArray(String[]::new);
+        for (String require : List.of(
+                "ssl", "x509", "issuer '/CN=CA'", "subject '/CN=dc1' and issuer '/CN=CA' and cipher 'AES256-SHA'")) {
+            client.run(1, "alter user heliograph_tls@'10.0.0.2' require " + require);
+            client.run(1, script);
+            assertThat(master.firstValue(clause + "'10.0.0.3'"))
+                    .isNotEmpty()
+                    .isEqualTo(master.firstValue(clause + "'10.0.0.2'"));
+            client.run(1, "drop user heliograph_tls@'10.0.0.3'");
+        }
+    }
+
+    private static Map<String, ?> account(String user, String host, String privilege) {
+        return Map.of(
+                "accounts",
+                List.of(Map.of(
+                        "user",
+                        user,
+                        "host",
+                        host,
+                        "login",
+                        "admin",
+                        "denied",
+                        true,
+                        "privileges",
+                        List.of(privilege))));
+    }
+
+    private static String accounts(MariaDbReplicas servers) throws SQLException {
+        return servers.query(
+                1, "select group_concat(user, '@', host, ' ', md5(priv) order by user, host) from mysql.global_priv");
+    }
+
+    /** Runs the command against a stub of a node, which reports these fields for the master. */
+    private CliResult doctorSqlFrom(Map<String, ?> fields) throws IOException {
+        Map<String, Object> server = new HashMap<>(fields);
+        server.put("server", "db1:3306");
+        byte[] body = new ObjectMapper().writeValueAsBytes(Map.of("master", "db1:3306", "servers", List.of(server)));
+        HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        node.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        });
+        node.start();
+        try {
+            CliResult result = Distribution.cli(
+                    List.of("doctor", "orders", "--sql", "--passwords", passwords.toString()),
+                    Map.of(
+                            "HELIOGRAPH_ENDPOINTS",
+                            "http://127.0.0.1:" + node.getAddress().getPort()));
+            assertThat(result.exitCode()).as(result.stderr()).isIn(0, 1);
+            return result;
+        } finally {
+            node.stop(0);
+        }
+    }
+
+    /**
+     * Passes the command's output to the real client. Omits {@code --binary-mode}, which is only the second line of defence.
+     *
+     * @return the command's standard error
+     */
+    private String pipe(CliResult doctor, MariaDbServer server) throws Exception {
+        HostPort address = HostPort.parse(server.address());
+        Process client = new ProcessBuilder(
+                        MariaDbServer.client().toString(),
+                        "--no-defaults",
+                        "--host=" + address.host(),
+                        "--port=" + address.port(),
+                        "--user=" + server.user(),
+                        "--password=" + server.password())
+                .redirectInput(Files.writeString(passwords.resolve("script.sql"), doctor.stdout())
+                        .toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(client.getInputStream().readAllBytes(), UTF_8);
+        assertThat(client.waitFor()).as(output).isZero();
+        return doctor.stderr();
     }
 
     private void setUp(List<String> servers, Client client) throws Exception {
@@ -103,6 +297,9 @@ class DoctorIT {
             for (int server = 1; server <= 3; server++) {
                 String[] statements = sql(servers.get(server - 1));
                 assertThat(statements).noneMatch(each -> each.startsWith("grant"));
+                assertThat(cli("doctor", "orders", "--cnf", "--server", servers.get(server - 1))
+                                .stdout())
+                        .contains("sync_binlog = 1");
                 client.run(server, statements);
                 client.run(server, statements);
             }
@@ -114,9 +311,12 @@ class DoctorIT {
                     "revoke reload on *.* from orders_admin@'127.0.0.1'");
             await("the replicated password")
                     .atMost(Patience.seconds(30))
-                    .until(() -> checklist().toString().contains("alter user 'repl'"));
+                    .until(() -> checklist().findParents("denied").stream()
+                            .anyMatch(each -> each.path("user").asText().equals("repl")
+                                    && each.path("denied").asBoolean()));
             String[] repairs = sql(servers.get(0));
             assertThat(repairs)
+                    .anyMatch(each -> each.startsWith("alter user 'repl'"))
                     .contains("grant reload on *.* to 'orders_admin'@'127.0.0.1';")
                     .noneMatch(each -> each.contains("monitor"));
             client.run(1, repairs);
@@ -130,18 +330,37 @@ class DoctorIT {
             group.awaitLeader()
                     .patch("/v1/clusters/orders", Map.of("autoFailover", true))
                     .orThrow();
+            assertThat(cli("-c", "set-cluster-alias", "-i", "orders", "-alias", "sales")
+                            .stderr())
+                    .contains("logins have changed");
         }
     }
 
     private Map<String, Object> login(String user, String file) throws IOException {
-        Path password = Files.writeString(passwords.resolve(file + ".password"), file + "';\\");
+        Path password = Files.writeString(passwords.resolve(file + ".password"), file + "'\";\\");
         return new HashMap<>(Map.of("user", user, "password-file", password.toString()));
     }
 
-    private String[] sql(String server) {
-        CliResult result = Distribution.cli(
-                List.of("doctor", "orders", "--sql", "--server", server, "--passwords", passwords.toString()),
+    private CliResult cli(String... arguments) {
+        return Distribution.cli(
+                List.of(arguments),
                 Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
+    }
+
+    private CliResult doctorSql(String server) {
+        return cli(
+                "doctor",
+                "orders",
+                "--sql",
+                "--server=" + server,
+                "--passwords=" + passwords,
+                "--user=o'monitor",
+                "--user=orders_admin",
+                "--user=repl");
+    }
+
+    private String[] sql(String server) {
+        CliResult result = doctorSql(server);
         assertThat(result.exitCode()).as(result.stderr()).isZero();
         return result.stdout().lines().toArray(String[]::new);
     }
@@ -155,7 +374,12 @@ class DoctorIT {
         await("the checklist").atMost(Patience.seconds(30)).untilAsserted(() -> {
             JsonNode checklist = checklist();
             assertThat(checklist.findValuesAsText("state")).as("%s", checklist).containsOnly("ok", "automatic");
-            assertThat(checklist.findValues("statement")).isEmpty();
+            assertThat(checklist.path("servers")).allSatisfy(server -> {
+                assertThat(server.path("accounts")).isEmpty();
+                assertThat(server.path("semiSyncPlugins")).isEmpty();
+                assertThat(server.path("syncBinlog").asBoolean()).isFalse();
+                assertThat(server.path("writableReplicaId").isNull()).isTrue();
+            });
         });
     }
 }

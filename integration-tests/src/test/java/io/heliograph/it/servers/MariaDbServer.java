@@ -133,4 +133,9 @@ public final class MariaDbServer extends RealServer {
     boolean isReady() throws SQLException {
         return Databases.acceptsWrites(jdbcUrl() + "?connectTimeout=3000&socketTimeout=10000");
     }
+
+    /** The command-line client. */
+    public static Path client() {
+        return ServerBinaries.mariadbClient();
+    }
 }

@@ -47,6 +47,10 @@ final class ServerBinaries {
                         "mysqld-" + release.series());
     }
 
+    static Path mariadbClient() {
+        return find("mariadb", "MARIADB", "mariadb").orElseThrow(() -> missing("mariadb"));
+    }
+
     static Optional<Path> mariadbInstallDb() {
         return find("mariadb", "MARIADB_INSTALL_DB", "mariadb-install-db");
     }

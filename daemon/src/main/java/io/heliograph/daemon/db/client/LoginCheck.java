@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Whether one of a node's users can log in to a MySQL or MariaDB server, and which privileges it lacks. The nodes exchange it as JSON.
@@ -18,6 +19,7 @@ import java.util.Objects;
  * @param denial why the server has rejected the user or its password; empty after a login
  * @param missing the required privileges that the account lacks; after a denial, all that a new account needs
  * @param recommended likewise, the privileges without which only some checks fail
+ * @param all the required and the recommended privileges on this server, whether the account has them or not
  */
 @JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record LoginCheck(
@@ -26,7 +28,8 @@ public record LoginCheck(
         boolean needsSemiSyncPlugins,
         String denial,
         List<String> missing,
-        List<String> recommended) {
+        List<String> recommended,
+        List<String> all) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -46,13 +49,16 @@ public record LoginCheck(
                     throw e;
                 }
                 Flavor flavor = denial.flavor();
+                List<String> required = required(flavor, isAdmin, false);
+                List<String> recommended = recommended(flavor, isAdmin);
                 return new LoginCheck(
                         denial.user(),
                         denial.client(),
                         flavor.needsSemiSyncPlugins(),
                         Objects.requireNonNull(e.getMessage()),
-                        isAdmin ? flavor.adminPrivileges(false, false) : List.of(Privileges.forProbe(flavor, false)),
-                        List.of(isAdmin ? flavor.accountsPrivilege() : Privileges.PROCESS));
+                        required,
+                        recommended,
+                        union(required, recommended));
             }
         });
     }
@@ -61,10 +67,11 @@ public record LoginCheck(
         Flavor flavor = session.flavor();
         String account =
                 session.run("select current_user() as me", TIMEOUT).get(0).getOrDefault("me", "");
+        List<String> required = required(flavor, isAdmin, isAdmin && Privileges.runsEvents(session));
         List<String> missing = List.of();
         List<String> recommended = List.of();
         if (isAdmin) {
-            missing = Privileges.missing(session, flavor.adminPrivileges(false, Privileges.runsEvents(session)));
+            missing = Privileges.missing(session, required);
             try {
                 session.run("select user, host, repl_slave_priv from mysql.user limit 0", TIMEOUT);
             } catch (ServerError e) {
@@ -82,6 +89,24 @@ public record LoginCheck(
             }
         }
         String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
-        return new LoginCheck(session.user(), host, flavor.needsSemiSyncPlugins(), "", missing, recommended);
+        List<String> all = union(union(required, missing), recommended(flavor, isAdmin));
+        return new LoginCheck(session.user(), host, flavor.needsSemiSyncPlugins(), "", missing, recommended, all);
+    }
+
+    /** The required and the recommended privileges that the account lacks. */
+    public List<String> lacking() {
+        return union(missing, recommended);
+    }
+
+    private static List<String> required(Flavor flavor, boolean isAdmin, boolean runsEvents) {
+        return isAdmin ? flavor.adminPrivileges(false, runsEvents) : List.of(Privileges.forProbe(flavor, false));
+    }
+
+    private static List<String> recommended(Flavor flavor, boolean isAdmin) {
+        return List.of(isAdmin ? flavor.accountsPrivilege() : Privileges.PROCESS);
+    }
+
+    private static List<String> union(List<String> some, List<String> others) {
+        return Stream.concat(some.stream(), others.stream()).distinct().toList();
     }
 }

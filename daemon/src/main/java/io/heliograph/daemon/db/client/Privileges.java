@@ -19,8 +19,6 @@ final class Privileges {
     /** Lets the monitoring user see blocked commits and replicas. */
     static final String PROCESS = "PROCESS";
 
-    static final String REPLICATION = "REPLICATION SLAVE";
-
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.ha.model;
 
 import io.heliograph.daemon.db.OptionFile;
-import io.heliograph.daemon.db.Statement;
+import io.heliograph.daemon.db.ServerNeeds;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +26,8 @@ public record Checklist(List<Check> checks, List<Remedy> remedies) {
         OK,
         /** Enabling automatic failover sets it. */
         AUTOMATIC,
+        /** A risk whose remedy Heliograph cannot see, so that it stays listed. */
+        NOTE,
         /** Recommended, or temporary; no command is refused because of it. */
         WARNING,
         /** It could not be checked. */
@@ -39,12 +41,8 @@ public record Checklist(List<Check> checks, List<Remedy> remedies) {
      */
     public record Check(@Nullable HostPort server, Need need, State state, String message) {}
 
-    /**
-     * What an administrator can apply to one server.
-     *
-     * @param sqlGaps what the statements may leave out, because a node or the server did not respond; one line each
-     */
-    public record Remedy(HostPort server, List<Statement> sql, List<String> sqlGaps, OptionFile optionFile) {}
+    /** What an administrator can apply to one server. */
+    public record Remedy(HostPort server, ServerNeeds needs, OptionFile optionFile) {}
 
     /** Whether nothing is missing or unknown. */
     public boolean isOk() {

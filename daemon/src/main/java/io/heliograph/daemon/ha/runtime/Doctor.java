@@ -6,6 +6,8 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerNeeds;
+import io.heliograph.daemon.db.ServerNeeds.Account;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.LoginCheck;
@@ -13,8 +15,6 @@ import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerRequest;
-import io.heliograph.daemon.db.client.SetupScript;
-import io.heliograph.daemon.db.client.SetupScript.Account;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Checklist;
@@ -24,6 +24,7 @@ import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.ReplicatedLog;
 import io.netty.util.NetUtil;
@@ -35,6 +36,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
 public final class Doctor {
 
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(6);
+    private static final List<String> REPLICATION = List.of("replication slave");
 
     /** A database user of the nodes. In lower case, it names the password file. */
     public enum User {
@@ -79,6 +82,23 @@ public final class Doctor {
     private record Logins(
             Map<User, Map<HostPort, Outcome<LoginCheck>>> logins, String replicationUser, Set<User> ofCluster) {}
 
+    /** Collects the {@link ServerNeeds} of one server. */
+    private static final class Needs {
+        final Set<Account> accounts = new LinkedHashSet<>();
+        final Set<String> gaps = new LinkedHashSet<>();
+        List<String> semiSyncPlugins = List.of();
+        boolean syncBinlog;
+
+        @Nullable
+        String writableReplicaId;
+
+        ServerNeeds result() {
+            return new ServerNeeds(
+                    List.copyOf(accounts), semiSyncPlugins, syncBinlog, writableReplicaId, List.copyOf(gaps));
+        }
+    }
+
+    private final ReplicatedLog log;
     private final String self;
     private final Topology topology;
     private final Topology.Settings settings;
@@ -86,6 +106,7 @@ public final class Doctor {
     private final GroupQuery<LoginRequest, Logins> query;
 
     Doctor(ReplicatedLog log, Topology topology, Topology.Settings settings, Executor threads) {
+        this.log = log;
         this.self = log.status().self();
         this.topology = topology;
         this.settings = settings;
@@ -145,7 +166,7 @@ public final class Doctor {
         private final Map<String, Logins> nodes = new TreeMap<>();
 
         private final List<Check> checks = new ArrayList<>();
-        private final Map<HostPort, SetupScript> scripts = new HashMap<>();
+        private final Map<HostPort, Needs> needs = new HashMap<>();
         private final Map<HostPort, OptionFile> optionFiles = new HashMap<>();
 
         Examination(RegisteredCluster cluster) {
@@ -172,7 +193,7 @@ public final class Doctor {
                         ? "the master " + master + " is not monitored"
                         : "the node that responded has no login";
                 add(null, Need.SWITCHOVER, State.UNKNOWN, "the servers were not checked: " + cause);
-                servers.forEach(server -> script(server).addGap(cause));
+                servers.forEach(server -> needs(server).gaps.add(cause));
             }
             checks.sort(Comparator.comparingInt(
                             (Check check) -> check.server() == null ? servers.size() : servers.indexOf(check.server()))
@@ -182,8 +203,7 @@ public final class Doctor {
                     servers.stream()
                             .map(server -> new Checklist.Remedy(
                                     server,
-                                    script(server).statements(),
-                                    script(server).gaps(),
+                                    needs(server).result(),
                                     optionFiles.getOrDefault(server, OptionFile.UNKNOWN)))
                             .toList());
         }
@@ -192,8 +212,8 @@ public final class Doctor {
             checks.add(new Check(server, need, state, message));
         }
 
-        private SetupScript script(HostPort server) {
-            return scripts.computeIfAbsent(server, unused -> new SetupScript());
+        private Needs needs(HostPort server) {
+            return needs.computeIfAbsent(server, unused -> new Needs());
         }
 
         // ---- accounts
@@ -217,7 +237,7 @@ public final class Doctor {
                 }
                 return;
             }
-            script(master).addGap(problem);
+            needs(master).gaps.add(problem);
         }
 
         private static Outcome<LoginCheck> login(Logins node, User user, HostPort server) {
@@ -233,9 +253,9 @@ public final class Doctor {
                 Outcome<LoginCheck> outcome = login(node, user, server);
                 results.computeIfAbsent(describe(server, need, outcome), unused -> new ArrayList<>())
                         .add(id);
-                outcome.result().ifPresent(login -> repair(node, user, login));
+                outcome.result().ifPresent(login -> repair(id, node, user, server, login));
                 if (outcome.state() != Outcome.State.OK && server.equals(master)) {
-                    script(master).addGap("node " + id + " cannot log in: " + outcome.message());
+                    needs(master).gaps.add("node " + id + " cannot log in: " + outcome.message());
                 }
             });
             results.forEach((check, ids) ->
@@ -263,30 +283,63 @@ public final class Doctor {
         }
 
         /**
-         * Adds what a login lacks on any server to the master's script, from where it replicates. Creates the account first unless every
-         * server has it, because the grant would otherwise stop a replica's applier.
+         * Adds what a login lacks on any server to the master's accounts, from where it replicates. A replica must not decide who gets
+         * access to the master: the privileges are limited to those that the master needs, and the host is the one that the master names,
+         * or the member's address.
          */
-        private void repair(Logins node, User user, LoginCheck login) {
-            if (login.missing().isEmpty() && login.recommended().isEmpty()) {
+        private void repair(String id, Logins node, User user, HostPort server, LoginCheck login) {
+            LoginCheck onMaster =
+                    servers.contains(master) ? login(node, user, master).value() : null;
+            if (login.lacking().isEmpty() || onMaster == null) {
                 return;
             }
-            Account account = account(node, user, login.user(), login.host());
-            boolean existsEverywhere = servers.stream().allMatch(server -> login(node, user, server)
+            String host = isAddressOf(id, login.host()) ? login.host() : onMaster.host();
+            // one server may name the node by its IP address, and another by its host name
+            if (!host.equals(login.host())
+                    && resolve(login.host()).noneMatch(resolve(host).toList()::contains)) {
+                needs(master)
+                        .gaps
+                        .add(server + " knows node " + id + " as " + login.host()
+                                + ", which the master does not confirm; check that server's accounts");
+                return;
+            }
+            if (!onMaster.all().containsAll(login.lacking())) {
+                needs(master)
+                        .gaps
+                        .add(login.user() + " lacks privileges on " + server + " that it does not need on the master");
+            }
+            boolean existsEverywhere = servers.stream().allMatch(each -> login(node, user, each)
                     .result()
-                    .filter(other -> other.denial().isEmpty() && other.host().equals(login.host()))
+                    .filter(other -> other.denial().isEmpty() && other.host().equals(host))
                     .isPresent());
-            if (!existsEverywhere) {
-                script(master).create(account);
+            List<String> privileges = onMaster.all().stream()
+                    .filter(each -> !existsEverywhere || login.lacking().contains(each))
+                    .map(each -> each.toLowerCase(Locale.ROOT))
+                    .toList();
+            if (!privileges.isEmpty()) {
+                needs(master)
+                        .accounts
+                        .add(account(
+                                node,
+                                user,
+                                onMaster.user(),
+                                host,
+                                !login.denial().isEmpty(),
+                                privileges));
             }
-            if (!login.denial().isEmpty()) {
-                script(master).setPassword(account);
-            }
-            script(master).grant(account, login.missing());
-            script(master).grant(account, login.recommended());
         }
 
-        /** If one user name serves several {@link User}s, its password file is that of the first. */
-        private Account account(Logins node, User task, String name, String host) {
+        private boolean isAddressOf(String id, String host) {
+            return log.member(id)
+                    .filter(member -> !member.raft().isEmpty())
+                    .map(member -> HostPort.parse(member.raft()).host())
+                    .filter(own -> own.equalsIgnoreCase(host) || resolve(own).anyMatch(host::equals))
+                    .isPresent();
+        }
+
+        /** If one user name serves several {@link User}s, its password is that of the first. */
+        private Account account(
+                Logins node, User task, String name, String host, boolean isDenied, List<String> privileges) {
             User first = Stream.of(User.MONITOR, User.ADMIN)
                     .filter(user -> servers.stream()
                             .flatMap(server -> login(node, user, server).result().stream())
@@ -296,8 +349,11 @@ public final class Doctor {
             return new Account(
                     name,
                     host,
-                    (node.ofCluster().contains(first) ? cluster.alias() + "." : "")
-                            + first.name().toLowerCase(Locale.ROOT) + ".password");
+                    first.name().toLowerCase(Locale.ROOT),
+                    node.ofCluster().contains(first),
+                    task != User.REPLICATION,
+                    isDenied,
+                    privileges);
         }
 
         /**
@@ -317,10 +373,10 @@ public final class Doctor {
             clientAddresses(connections).forEach((server, addresses) -> {
                 if (addresses.isEmpty()) {
                     add(server, Need.SWITCHOVER, State.UNKNOWN, "its host name cannot be resolved");
-                    script(master).addGap(server.host() + " cannot be resolved");
+                    needs(master).gaps.add(server.host() + " cannot be resolved");
                 }
                 for (String address : addresses) {
-                    Account account = account(node, User.REPLICATION, login.user(), address);
+                    Account account = account(node, User.REPLICATION, login.user(), address, false, REPLICATION);
                     accounts.add(account);
                     checkReplicationAccount(connections, server, account, server.equals(master) ? test : null, isInUse);
                 }
@@ -331,15 +387,16 @@ public final class Doctor {
                             && isListed(master, result.message()))
                     .isPresent();
             if (isDenied && isInUse) {
-                script(master)
-                        .addGap(
+                needs(master)
+                        .gaps
+                        .add(
                                 "replicas are logged in as " + login.user()
                                         + ", and a new password could lock them out: correct topology.replication, or name another user there");
             } else if (isDenied) {
                 for (Account account : accounts) {
-                    script(master).create(account);
-                    script(master).setPassword(account);
-                    script(master).grantReplication(account);
+                    needs(master)
+                            .accounts
+                            .add(account(node, User.REPLICATION, account.user(), account.host(), true, REPLICATION));
                 }
             }
         }
@@ -381,8 +438,7 @@ public final class Doctor {
                 add(server, Need.SWITCHOVER, State.OK, subject + " has an account");
             }
             if (!exists.orElse(isInUse)) {
-                script(master).create(account);
-                script(master).grantReplication(account);
+                needs(master).accounts.add(account);
             }
         }
 
@@ -459,14 +515,15 @@ public final class Doctor {
                         .flatMap(node -> login(node, User.ADMIN, server).result().stream())
                         .toList();
                 if (logins.isEmpty() && status == null) {
-                    script(server)
-                            .addGap(server + " cannot be probed: "
+                    needs(server)
+                            .gaps
+                            .add(server + " cannot be probed: "
                                     + connections.outcome(server).message());
                 } else if (isPromotable
                         && (isLossless || source.isSemiSyncMaster())
                         && !known.supportsSemiSync()
                         && logins.stream().allMatch(LoginCheck::needsSemiSyncPlugins)) {
-                    script(server).installSemiSync(known);
+                    needs(server).semiSyncPlugins = OptionFile.semiSyncSides(known);
                 }
                 if (status == null) {
                     add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
@@ -496,7 +553,7 @@ public final class Doctor {
                             Need.AUTO_FAILOVER,
                             State.WARNING,
                             "should have sync_binlog = 1, to survive a power failure");
-                    script(server).set("sync_binlog", "1");
+                    needs(server).syncBinlog = true;
                 }
             }
         }
@@ -512,9 +569,20 @@ public final class Doctor {
                         State.OK,
                         "version " + status.version() + ", GTIDs" + (isPromotable ? ", binary log" : ""));
             }
+            status.sources().stream()
+                    .map(ServerStatus.Source::host)
+                    .filter(host -> !NetUtil.isValidIpV4Address(host) && !NetUtil.isValidIpV6Address(host))
+                    .forEach(
+                            host -> add(
+                                    server,
+                                    Need.AUTO_FAILOVER,
+                                    State.NOTE,
+                                    "its source is the host name " + ServerText.name(host)
+                                            + ", so a hanging resolver blocks STOP REPLICA during a failover; on this server, set"
+                                            + " options timeout:1 attempts:1 in /etc/resolv.conf, or list the servers in /etc/hosts"));
             if (status.isWritable() && !status.sources().isEmpty() && !server.equals(master)) {
                 add(server, Need.SWITCHOVER, State.WARNING, "is a replica, but accepts writes");
-                script(server).setReadOnly(status);
+                needs(server).writableReplicaId = status.id();
             }
         }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.ServerNeeds;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -54,12 +55,23 @@ public record DoctorApi(LocalNode node, Topology topology) {
 
     private static JsonNode json(Checklist.Remedy remedy) {
         ObjectNode json = Json.object().put("server", remedy.server().toString());
-        ArrayNode sql = json.putArray("sql");
-        remedy.sql().forEach(each -> sql.addObject()
-                .put("statement", each.sql())
-                .put("passwordFile", each.passwordFile().isEmpty() ? null : each.passwordFile()));
-        json.set("sqlGaps", Json.array(remedy.sqlGaps()));
-        json.set("cnf", Json.array(remedy.optionFile().lines()));
+        ServerNeeds needs = remedy.needs();
+        ArrayNode accounts = json.putArray("accounts");
+        needs.accounts().forEach(each -> accounts.addObject()
+                .put("user", each.user())
+                .put("host", each.host())
+                .put("login", each.login())
+                .put("ofCluster", each.isOfCluster())
+                .put("forNode", each.isForNode())
+                .put("denied", each.isDenied())
+                .set("privileges", Json.array(each.privileges())));
+        json.set("semiSyncPlugins", Json.array(needs.semiSyncPlugins()));
+        json.put("syncBinlog", needs.syncBinlog()).put("writableReplicaId", needs.writableReplicaId());
+        json.set("gaps", Json.array(needs.gaps()));
+        ArrayNode options = json.putArray("options");
+        remedy.optionFile()
+                .options()
+                .forEach(each -> options.addObject().put("name", each.name()).put("value", each.value()));
         json.set("restartFor", Json.array(remedy.optionFile().restartFor()));
         return json;
     }

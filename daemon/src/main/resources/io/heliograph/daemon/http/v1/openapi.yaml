@@ -213,7 +213,7 @@ paths:
       summary: Publish the master of a cluster; changes no database
       description: >-
         The nodes first probe a monitored server: 409 if it is read-only, or if a majority of them cannot reach it. Any other server is
-        published without a probe.
+        published without a probe, but gets 409 while the monitored master accepts writes. `force` skips these checks.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
@@ -452,6 +452,7 @@ paths:
     post:
       operationId: renameCluster
       summary: Give a cluster another alias; the keys of the old alias stay, and are no longer updated
+      description: A monitored cluster needs the role admin, because the alias selects its database logins. A warning says if they change.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
@@ -968,7 +969,7 @@ components:
             properties:
               server: { type: [string, "null"], description: Null for the whole cluster. }
               neededFor: { type: string, enum: [monitoring, switchover, auto-failover] }
-              state: { type: string, enum: [ok, automatic, warning, unknown, missing], description: "automatic: enabling automatic failover sets it." }
+              state: { type: string, enum: [ok, automatic, note, warning, unknown, missing], description: "automatic: enabling automatic failover sets it. note: a risk whose remedy the nodes cannot see." }
               message: { type: string }
             required: [server, neededFor, state, message]
             additionalProperties: false
@@ -978,20 +979,31 @@ components:
             type: object
             properties:
               server: { $ref: "#/components/schemas/HostPort" }
-              sql:
+              accounts:
                 type: array
-                description: Statements to run on this server, in one session.
+                description: The accounts to create or complete; only for the master. One account can be listed more than once.
                 items:
                   type: object
                   properties:
-                    statement: { type: string }
-                    passwordFile: { type: [string, "null"], description: "If not null, append the password in this file as a string literal." }
-                  required: [statement, passwordFile]
+                    user: { type: string }
+                    host: { type: string, description: Has wildcards only if the master already has this account. }
+                    login: { type: string, enum: [monitor, admin, replication], description: Whose password it has. }
+                    ofCluster: { type: boolean, description: Whether that login is configured for this cluster alone. }
+                    forNode: { type: boolean, description: Whether a node logs in with it; otherwise a replica. }
+                    denied: { type: boolean, description: "Whether a login has failed, so that the password must be set." }
+                    privileges: { type: array, items: { type: string }, description: Those to grant; one that is not global includes its object. }
+                  required: [user, host, login, ofCluster, forNode, denied, privileges]
                   additionalProperties: false
-              sqlGaps: { type: array, items: { type: string }, description: Why statements may be missing. }
-              cnf: { type: array, items: { type: string }, description: "Lines for its option file; empty if it cannot be probed." }
+              semiSyncPlugins: { type: array, items: { type: string, enum: [source, replica, master, slave] }, description: The plugins to install. }
+              syncBinlog: { type: boolean, description: Whether it needs sync_binlog = 1. }
+              writableReplicaId: { type: [string, "null"], description: Its server_id or server_uuid if it is a replica that accepts writes. }
+              gaps: { type: array, items: { type: string }, description: Why it may lack more. }
+              options:
+                type: array
+                description: Settings for its option file; empty if it cannot be probed.
+                items: { type: object, properties: { name: { type: string }, value: { type: [string, "null"] } }, required: [name, value], additionalProperties: false }
               restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
-            required: [server, sql, sqlGaps, cnf, restartFor]
+            required: [server, accounts, semiSyncPlugins, syncBinlog, writableReplicaId, gaps, options, restartFor]
             additionalProperties: false
       required: [alias, master, ok, checks, servers]
       additionalProperties: false

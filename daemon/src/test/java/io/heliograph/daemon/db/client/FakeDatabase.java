@@ -56,6 +56,10 @@ public final class FakeDatabase implements AutoCloseable {
     public volatile String replicaHost = "";
     /** The user that its replicas are logged in as. */
     public volatile String replicaUser = "legacy";
+    /** The result of {@code current_user()}. */
+    public volatile String account = "helio@%";
+    /** The {@code character_set_client} of its scheduled events. */
+    public volatile String eventCharacterSet = "utf8mb4";
     /** The global privileges of every user. */
     public volatile String privileges = "ALL PRIVILEGES";
 
@@ -377,7 +381,7 @@ public final class FakeDatabase implements AutoCloseable {
             String status = query.contains("'ENABLED'") ? "ENABLED" : "SLAVESIDE_DISABLED";
             return events.entrySet().stream()
                     .filter(each -> each.getValue().equals(status))
-                    .map(each -> Map.of("s", "shop", "n", each.getKey(), "d", "dba@%"))
+                    .map(each -> Map.of("s", "shop", "n", each.getKey(), "d", "dba@%", "c", eventCharacterSet))
                     .toList();
         }
         if (query.startsWith("alter definer = `dba`@`%` event `shop`.`")) {
@@ -438,7 +442,7 @@ public final class FakeDatabase implements AutoCloseable {
             return List.of(Map.of("roles", "NONE"));
         }
         if (query.startsWith("select current_user")) {
-            return List.of(Map.of("me", "helio@%"));
+            return List.of(Map.of("me", account));
         }
         if (query.startsWith("select id from information_schema.processlist")) {
             int seen = query.contains("where id <> connection_id()") ? clients - unseen : clients;

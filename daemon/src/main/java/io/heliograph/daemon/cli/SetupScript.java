@@ -1,0 +1,251 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.kv.ServerText;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * Builds the output of {@code doctor --sql} and {@code --cnf} for one server. The operator passes it to root, but the facts come from a
+ * node, which is trusted less. So every line is a template of this class, and every value is either the operator's or has passed
+ * {@link #checked}. No message of the node is printed, not even as a comment.
+ *
+ * <p>The SQL can be run more than once. Only the statements for accounts are written to the binary log, and they fail on a replica.
+ */
+final class SetupScript {
+
+    /** The host of an account, possibly with wildcards or a netmask (MySQL manual, "Specifying Account Names"). */
+    static final String HOST_PATTERN = "[A-Za-z0-9.:%_/-]{1,255}";
+
+    private static final String SINGLE_HOST = "[A-Za-z0-9.:-]+";
+
+    /** Any other user needs the operator's consent: a node could otherwise have the password of root set to one that it knows. */
+    private static final String OWN_USER = "heliograph[A-Za-z0-9_-]*";
+
+    private static final String OPTIONS = String.join(
+            "|",
+            "(read_only|super_read_only|log_slave_updates|log_replica_updates|sync_binlog) = 1",
+            "(slave|replica)_net_timeout = [0-9]{1,2}",
+            "log_bin",
+            "event_scheduler = ON",
+            "plugin_load_add = semisync_(master|slave|source|replica)\\.so",
+            "(loose_)?rpl_semi_sync_(master|source)_(timeout = [1-9][0-9]{7,18}|wait_point = AFTER_SYNC)",
+            "init_rpl_role = SLAVE");
+
+    private static final String PRIVILEGES = String.join(
+            "|",
+            "process|reload|event|replication slave|replication client",
+            "(slave|binlog) monitor|(replication slave|replication master|read_only|connection|binlog) admin|set user",
+            "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
+            "select on mysql\\.\\*",
+            "select \\(user, host, repl_slave_priv\\) on mysql\\.user",
+            "select on performance_schema\\.replication_group_members");
+
+    /**
+     * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text, and quotes it in
+     * its error. On the master, it turns {@code NO_BACKSLASH_ESCAPES} and {@code ANSI_QUOTES} off, which the string literals rely on.
+     */
+    private static final String MASTER_ONLY =
+            """
+            set session sql_mode = if(concat(@@global.read_only) in ('0', 'OFF') and not exists (select 1 from information_schema.processlist \
+            where command = 'Slave_IO' or state = 'Waiting for source to send event'), '', 'run this on the writable master')""";
+
+    /**
+     * Reads the {@code REQUIRE} clause of the account itself, or else the strictest of its user; by length, the types sort as none,
+     * {@code ANY}, {@code X509}, {@code SPECIFIED}. The master looks it up, because a node may be unable to, or may lie.
+     */
+    private static final String FIND_REQUIRE =
+            """
+            set @require = (select case cast(ssl_type as binary) when '' then 'none' when 'ANY' then 'ssl' when 'X509' then 'x509' \
+            else concat_ws(' and ', if(length(x509_subject), concat('subject ', quote(x509_subject)), null), \
+            if(length(x509_issuer), concat('issuer ', quote(x509_issuer)), null), \
+            if(length(ssl_cipher), concat('cipher ', quote(ssl_cipher)), null)) end from mysql.user where user = %s \
+            order by host = %s desc, length(ssl_type) desc, length(x509_subject) > 0 desc, length(x509_issuer) > 0 desc, host limit 1)""";
+
+    private record Account(String user, String host, String passwordFile) {
+
+        @Override
+        public String toString() {
+            return literal(user) + "@" + literal(host);
+        }
+    }
+
+    private final JsonNode needs;
+    private final Map<Account, Set<String>> grants = new LinkedHashMap<>();
+    private final Set<Account> denied = new LinkedHashSet<>();
+
+    /**
+     * @param needs one of the {@code servers} of the API's checklist
+     * @param users the values of {@code --user}
+     * @param hosts the values of {@code --account-host}
+     * @throws CliException if a value is invalid, or needs one of these options
+     */
+    SetupScript(JsonNode needs, String alias, List<String> users, List<String> hosts) {
+        this.needs = needs;
+        Set<String> unconfirmed = new LinkedHashSet<>();
+        for (JsonNode each : needs.path("accounts")) {
+            String user = each.path("user").asText();
+            String host = checked("host", each.path("host").asText(), HOST_PATTERN);
+            String file = (each.path("ofCluster").asBoolean() ? alias + "." : "")
+                    + checked("login", each.path("login").asText(), "monitor|admin|replication") + ".password";
+            if (!user.matches(OWN_USER) && !users.contains(user)) {
+                unconfirmed.add("the user " + ServerText.name(user)
+                        + ": if it is the one in the nodes' configuration, name it with --user");
+            }
+            if (!host.matches(SINGLE_HOST) && !hosts.contains(host)) {
+                unconfirmed.add("the host pattern " + host
+                        + ": if the nodes' accounts should have it, name it with --account-host");
+            }
+            boolean isDenied = each.path("denied").asBoolean();
+            boolean takesOption = isDenied && each.path("forNode").asBoolean() && !hosts.isEmpty();
+            for (String chosen : takesOption ? hosts : List.of(host)) {
+                Account account = new Account(user, chosen, file);
+                Set<String> privileges = grants.computeIfAbsent(account, unused -> new LinkedHashSet<>());
+                each.path("privileges")
+                        .forEach(name -> privileges.add(checked("privilege", name.asText(), PRIVILEGES)));
+                if (isDenied) {
+                    denied.add(account);
+                }
+            }
+        }
+        if (!unconfirmed.isEmpty()) {
+            throw CliException.refused(CliException.list(
+                    "no statements were printed, because these accounts need your confirmation",
+                    List.copyOf(unconfirmed)));
+        }
+    }
+
+    /** Whether a server of the API's checklist needs any statement. */
+    static boolean isNeeded(JsonNode needs) {
+        return !needs.path("accounts").isEmpty()
+                || !needs.path("semiSyncPlugins").isEmpty()
+                || needs.path("syncBinlog").asBoolean()
+                || needs.hasNonNull("writableReplicaId");
+    }
+
+    /**
+     * The lines for the section {@code [mysqld]}.
+     *
+     * @throws CliException if an option or its value is not one that Heliograph needs
+     */
+    static List<String> options(JsonNode needs) {
+        return needs.path("options")
+                .valueStream()
+                .map(each -> each.path("name").asText()
+                        + (each.hasNonNull("value") ? " = " + each.path("value").asText() : ""))
+                .map(line -> checked("option", line, OPTIONS))
+                .toList();
+    }
+
+    /** The accounts that the statements create or change, as {@code 'user'@'host'}. */
+    List<String> accounts() {
+        return grants.keySet().stream().map(Account::toString).toList();
+    }
+
+    /**
+     * The statements in the order in which they must run, without semicolons.
+     *
+     * @param passwords reads the password file with the given name
+     * @throws CliException if a value is invalid
+     */
+    List<String> statements(UnaryOperator<String> passwords) {
+        List<String> sql = new ArrayList<>();
+        if (!grants.isEmpty()) {
+            sql.addAll(List.of("set names utf8mb4", MASTER_ONLY));
+        }
+        grants.forEach((account, privileges) -> {
+            addAccount(sql, account, passwords.apply(account.passwordFile()));
+            addGrants(sql, account, privileges);
+        });
+        List<String> plugins = ApiClient.strings(needs.path("semiSyncPlugins"));
+        if (!plugins.isEmpty()) {
+            addPlugins(sql, plugins);
+        }
+        if (needs.hasNonNull("writableReplicaId")) {
+            addReadOnly(
+                    sql, checked("server id", needs.path("writableReplicaId").asText(), "[0-9a-fA-F-]{1,36}"));
+        }
+        if (needs.path("syncBinlog").asBoolean()) {
+            sql.add("set global sync_binlog = 1");
+        }
+        return sql;
+    }
+
+    /**
+     * Precedes every grant: where the account is missing, a grant would create it without a password on MariaDB, and stop a replica's
+     * applier on MySQL. One statement creates it, so that it never exists without its {@code REQUIRE} clause.
+     */
+    private void addAccount(List<String> sql, Account account, String password) {
+        String identified = account + " identified by " + literal(password);
+        sql.add(FIND_REQUIRE.formatted(literal(account.user()), literal(account.host())));
+        sql.add("set @create = concat(" + literal("create user if not exists " + identified + " require ", "\"")
+                + ", ifnull(convert(@require using utf8mb4), 'none'))");
+        sql.addAll(List.of("prepare create_user from @create", "execute create_user"));
+        if (denied.contains(account)) {
+            sql.add("alter user " + identified);
+        }
+    }
+
+    private static void addGrants(List<String> sql, Account account, Set<String> privileges) {
+        String global =
+                privileges.stream().filter(each -> !each.contains(" on ")).collect(Collectors.joining(", "));
+        if (!global.isEmpty()) {
+            sql.add("grant " + global + " on *.* to " + account);
+        }
+        privileges.stream()
+                .filter(each -> each.contains(" on "))
+                .forEach(each -> sql.add("grant " + each + " to " + account));
+    }
+
+    /** {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused under {@code super_read_only}; {@code read_only} stays on. */
+    private static void addPlugins(List<String> sql, List<String> sides) {
+        sql.add("set @super_read_only = @@global.super_read_only, global super_read_only = 0");
+        for (String side : sides) {
+            String names = side.matches("source|master") ? "source|master" : "replica|slave";
+            sql.add(
+                    ("set @install = if(exists (select 1 from information_schema.plugins where plugin_name regexp '^rpl_semi_sync_(%s)'),"
+                                    + " 'do 0', 'install plugin rpl_semi_sync_%2$s soname ''semisync_%2$s.so''')")
+                            .formatted(names, checked("plugin", side, names)));
+            sql.addAll(List.of("prepare install from @install", "execute install"));
+        }
+        sql.add("set global super_read_only = @super_read_only");
+    }
+
+    /** Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes. */
+    private static void addReadOnly(List<String> sql, String id) {
+        Flavor flavor = Flavor.ofId(id);
+        sql.add("set session sql_mode = if(@@global.%s = '%s', '', 'run this on the replica that it was printed for')"
+                .formatted(flavor.idVariable(), id));
+        sql.add("set global " + flavor.readOnlyVariable() + " = 1");
+    }
+
+    private static String checked(String what, String value, String allowed) {
+        if (!value.matches(allowed)) {
+            throw unexpected(what, value);
+        }
+        return value;
+    }
+
+    static CliException unexpected(String what, String value) {
+        return CliException.refused(
+                "the node responded with the unexpected " + what + " '" + ServerText.name(value)
+                        + "'; unless it runs another version than this command, a node or a database server may be compromised");
+    }
+
+    private static String literal(String text) {
+        return literal(text, "'");
+    }
+
+    private static String literal(String text, String quote) {
+        return quote + text.replace("\\", "\\\\").replace(quote, quote + quote) + quote;
+    }
+}

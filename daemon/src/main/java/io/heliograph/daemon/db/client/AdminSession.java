@@ -196,8 +196,11 @@ final class AdminSession implements AutoCloseable {
         if (missing.isEmpty()) {
             return MissingPrivileges.NONE;
         }
-        String user = ServerText.name(run("select current_user() as me").get(0).getOrDefault("me", ""));
-        return new MissingPrivileges(missing, "'" + user.replace("@", "'@'") + "'");
+        // the operator may run the grant on the master, so this server must not choose the user
+        String account = run("select current_user() as me").get(0).getOrDefault("me", "");
+        String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
+        return new MissingPrivileges(
+                missing, "'" + ServerSession.quoted(session().user()) + "'@'" + host + "'");
     }
 
     // ---- changes

@@ -72,6 +72,8 @@ final class ScheduledEvents {
                         + (isMaster ? "like '%SIDE_DISABLED'" : "= 'ENABLED'"))) {
             boolean isOn = !disabled.contains(event.getOrDefault("s", "") + "." + event.getOrDefault("n", ""));
             String definer = event.getOrDefault("d", "");
+            checkQuotable(
+                    event.getOrDefault("c", ""), definer + event.getOrDefault("s", "") + event.getOrDefault("n", ""));
             int at = definer.lastIndexOf('@');
             admin.run("set session sql_mode = '" + event.getOrDefault("m", "") + "', time_zone = '"
                     + event.getOrDefault("z", "SYSTEM") + "', character_set_client = "
@@ -87,6 +89,18 @@ final class ScheduledEvents {
                 admin.run("set names utf8mb4");
                 admin.run("set session sql_mode = '', time_zone = default");
             }
+        }
+    }
+
+    /**
+     * The creator of an event chooses its name and its character set. In these sets, a backtick can be the second byte of a character, so
+     * that a name which is sent as UTF-8 could end its own quotes.
+     */
+    private static void checkQuotable(String characterSet, String names) throws ServerError {
+        if (Set.of("big5", "cp932", "gb18030", "gbk", "sjis").contains(characterSet)
+                && names.chars().anyMatch(c -> c > 127)) {
+            throw new ServerError("an event with the character set " + characterSet
+                    + " has a name that is not ASCII; create it again with utf8mb4");
         }
     }
 

@@ -168,6 +168,9 @@ public final class ReparentPlanner {
             return blocked(
                     cluster, Kind.UNSUPPORTED_DATABASE, "switchover and failover support only MySQL and MariaDB");
         }
+        if (!monitoring.servers().contains(cluster.master().address())) {
+            return blocked(cluster, Kind.UNMONITORED, unmonitoredMaster(cluster));
+        }
         if (probe == null) {
             return blocked(
                     cluster,
@@ -204,6 +207,16 @@ public final class ReparentPlanner {
                 topology.names(cluster, servers.statuses()),
                 servers.outcomes(),
                 null);
+    }
+
+    /** No option overrides this: the role {@code write} can publish any address, and a hook would get it as the server to power off. */
+    private static String unmonitoredMaster(RegisteredCluster cluster) {
+        HostPort master = cluster.master().address();
+        return "the published master " + master
+                + " is not a monitored server; publish the real master with heliograph publish "
+                + cluster.alias() + " SERVER (with --force if it is dead), or, if " + master
+                + " belongs to the cluster, run heliograph cluster configure " + cluster.alias() + " --server "
+                + master;
     }
 
     private static Plan blocked(RegisteredCluster cluster, Kind kind, String message) {
@@ -278,6 +291,10 @@ public final class ReparentPlanner {
             throws ServerError, IOException {
         Map<HostPort, ServerStatus> statuses = servers.statuses();
         HostPort master = cluster.master().address();
+        if (!next.servers().contains(master)) {
+            problems.add(new Blocker(Kind.UNMONITORED, unmonitoredMaster(cluster)));
+            return null;
+        }
         List<HostPort> noPromote = next.policy().noPromote();
         List<HostPort> accepted = next.servers().stream()
                 .filter(server -> !server.equals(master) && SetupCheck.isAccepted(cluster, next, server))

@@ -202,6 +202,7 @@ public final class Daemon implements AutoCloseable {
                         () -> logins.get().kinds(),
                         alias -> logins.get().replication(alias),
                         alias -> logins.get().usersOfCluster(alias),
+                        (alias, other) -> logins.get().areSame(alias, other),
                         databases.interval(),
                         databases.blankAfter(),
                         hookPrograms(configuration.hooks()),

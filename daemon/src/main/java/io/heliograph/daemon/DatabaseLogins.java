@@ -182,6 +182,12 @@ final class DatabaseLogins {
                 .collect(Collectors.toSet());
     }
 
+    /** Whether {@code topology.clusters} has the same users and password files for both aliases, or none. */
+    boolean areSame(String alias, String other) {
+        return Objects.equals(
+                settings.clusters().get(alias), settings.clusters().get(other));
+    }
+
     /** The credentials that a cluster's replicas use at a new master; null if none are configured. */
     @Nullable
     ReplicationLogin replication(String alias) {

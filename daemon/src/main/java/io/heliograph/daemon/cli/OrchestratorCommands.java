@@ -140,11 +140,11 @@ record OrchestratorCommands(Main options) {
 
     private JsonNode setAlias(String hint, String alias) {
         ApiClient api = api();
-        write(
+        options.printWarnings(write(
                 api,
                 "POST",
                 clusterPath(api, hint) + "/rename",
-                new RequestBody().put("alias", alias).text());
+                new RequestBody().put("alias", alias).text()));
         return ok("Cluster " + hint + " now has alias '" + alias + "'", TextNode.valueOf(hint));
     }
 

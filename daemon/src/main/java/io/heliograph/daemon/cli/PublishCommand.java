@@ -44,7 +44,8 @@ final class PublishCommand extends WriteCommand {
 
     @Option(
             names = "--force",
-            description = "In a monitored cluster, publish the server even if it is read-only or unreachable.")
+            description =
+                    "In a monitored cluster, publish the server even if it is read-only, unreachable or not monitored.")
     boolean force;
 
     @Override

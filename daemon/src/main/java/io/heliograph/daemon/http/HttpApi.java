@@ -12,6 +12,7 @@ import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.AbortApi;
 import io.heliograph.daemon.http.v1.ClusterJson;
+import io.heliograph.daemon.http.v1.ClusterRename;
 import io.heliograph.daemon.http.v1.ClustersApi;
 import io.heliograph.daemon.http.v1.DeclarationsApi;
 import io.heliograph.daemon.http.v1.DoctorApi;
@@ -74,7 +75,14 @@ public final class HttpApi {
         nodes.addTo(router);
         StatusApi status = new StatusApi(node, nodes, topology);
         status.addTo(router);
-        new ClustersApi(node, service, writes, json, new PublishCheck(node, topology, service)).addTo(router);
+        new ClustersApi(
+                        node,
+                        service,
+                        writes,
+                        json,
+                        new PublishCheck(node, topology, service),
+                        new ClusterRename(node, service, topology))
+                .addTo(router);
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);

@@ -344,23 +344,12 @@ public final class WriteService {
         return done.with(resolved.warnings());
     }
 
-    /**
-     * Gives a cluster another alias.
-     *
-     * @param hint its current alias, its name, or its master's {@code host:port}
-     * @throws IllegalArgumentException if no cluster can have the new alias
-     */
-    public WriteOutcome setAlias(String hint, String to) {
-        Command.checkAlias(to);
-        return catchUp().orElseGet(() -> rename(aliasOfHint(hint), to));
-    }
-
     /** The alias of the cluster with this alias, name or master. Returns an unknown hint as it is, for the state machine to reject. */
     public String aliasOfHint(String hint) {
         return state.get().clusters().find(hint).map(RegisteredCluster::alias).orElse(hint);
     }
 
-    /** As {@link #setAlias}, but the cluster must be named by its alias. The keys of the old alias stay in the stores. */
+    /** Gives a cluster another alias. The keys of the old alias stay in the stores. */
     public WriteOutcome rename(String alias, String to) {
         Optional<String> oldHead = state.get().clusters().get(alias).map(RegisteredCluster::head);
         WriteOutcome outcome = append(new SetAlias(alias, to, prefix, clock.millis()));
@@ -407,7 +396,7 @@ public final class WriteService {
      *
      * @return empty on success
      */
-    private Optional<WriteOutcome> catchUp() {
+    public Optional<WriteOutcome> catchUp() {
         CommitOutcome outcome =
                 log.append(CommandCodec.encode(new Command.Barrier()), timeout).join();
         if (outcome instanceof CommitOutcome.Committed committed && state.get().lastIndex() >= committed.index()) {

@@ -58,6 +58,9 @@ public final class TestNode implements AutoCloseable {
 
     public static final Duration REQUEST_TIMEOUT = Duration.ofMillis(400);
 
+    /** An alias that counts as listed in {@code topology.clusters}. */
+    public static final String WITH_OWN_LOGINS = "own-logins";
+
     public final StateMachineFixture state = new StateMachineFixture();
     public final FakeStore store = new FakeStore();
     public final FakeLog log;
@@ -156,6 +159,7 @@ public final class TestNode implements AutoCloseable {
                         () -> probe == null ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
                         alias -> new ReplicationLogin("repl", "secret"),
                         alias -> Set.of(),
+                        (alias, other) -> alias.equals(WITH_OWN_LOGINS) == other.equals(WITH_OWN_LOGINS),
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         hooks,

@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ public final class Topology implements AutoCloseable {
      * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of other types
      * @param replication the replication user for a cluster's alias; null for none
      * @param usersOfCluster the users that are configured for a cluster's alias, instead of for all clusters
+     * @param hasSameLogins whether two aliases select the same logins
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks the programs that are configured
@@ -63,6 +65,7 @@ public final class Topology implements AutoCloseable {
             Supplier<Set<Monitoring.Kind>> kinds,
             Function<String, @Nullable ReplicationLogin> replication,
             Function<String, Set<Doctor.User>> usersOfCluster,
+            BiPredicate<String, String> hasSameLogins,
             Duration replicaInterval,
             Duration blankAfter,
             Map<Hook, Path> hooks,
@@ -98,6 +101,11 @@ public final class Topology implements AutoCloseable {
         this.environment = new LiveEnvironment(log, machine::state, writes, settings, undelivered);
         this.loop = environment.loop();
         this.doctor = new Doctor(log, this, settings, preflightThreads);
+    }
+
+    /** Whether this node's configuration has the same database logins for both aliases. */
+    public boolean hasSameLogins(String alias, String other) {
+        return settings.hasSameLogins().test(alias, other);
     }
 
     /** Starts to monitor the clusters. */

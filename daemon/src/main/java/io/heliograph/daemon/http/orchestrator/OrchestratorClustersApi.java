@@ -15,6 +15,7 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.OrchestratorResponses;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.v1.ClusterRename;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.ReparentApi;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -223,8 +224,13 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
             return OrchestratorResponses.error("set-cluster-alias: no alias given");
         }
         try {
-            WriteOutcome outcome = handler.commit(request, () -> writes.setAlias(hint, alias));
-            return written(outcome, hint, "Cluster " + hint + " now has alias '" + alias + "'");
+            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, topology)
+                    .run(request, () -> writes.aliasOfHint(hint), alias));
+            String warnings = outcome instanceof WriteOutcome.Committed done
+                            && !done.warnings().isEmpty()
+                    ? "; " + String.join("; ", done.warnings())
+                    : "";
+            return written(outcome, hint, "Cluster " + hint + " now has alias '" + alias + "'" + warnings);
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error("set-cluster-alias: " + e.getMessage());
         }

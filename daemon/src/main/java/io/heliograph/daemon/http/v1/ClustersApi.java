@@ -17,13 +17,19 @@ import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/clusters} and {@code /v1/submit}: lists and removes clusters, and publishes their masters. */
 public record ClustersApi(
-        LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, PublishCheck publishCheck) {
+        LocalNode node,
+        WriteService service,
+        WriteHandler writes,
+        ClusterJson json,
+        PublishCheck publishCheck,
+        ClusterRename renames) {
 
     public void addTo(Router router) {
         router.add("GET", "/v1/clusters", node.read(this::list))
@@ -108,11 +114,16 @@ public record ClustersApi(
         boolean register = Json.flag(body, "register");
         HostPort expected = Fields.optionalAddress(body, "expected").orElse(null);
         String reason = Fields.reason(body);
+        boolean isForced = Json.flag(body, "force");
+        Optional<WriteOutcome> failure = isForced ? Optional.empty() : publishCheck.catchUpFor(alias, master);
+        if (failure.isPresent()) {
+            return writes.write(request, failure::get);
+        }
         String known = service.aliasOf(alias, master);
         if (register) {
             checkSpace(node, known);
         }
-        List<String> warnings = Json.flag(body, "force") ? List.of() : publishCheck.check(known, master);
+        List<String> warnings = isForced ? List.of() : publishCheck.check(known, master);
         String by = request.caller().nameInHistory();
         return writes.write(request, () -> {
             checkOwnership(request, service, alias, master);
@@ -129,7 +140,7 @@ public record ClustersApi(
         if (!request.caller().mayChange(to)) {
             throw HttpProblem.outsideClusters(request.caller(), ", not " + to);
         }
-        return writes.write(request, () -> service.rename(alias, to));
+        return writes.write(request, () -> renames.run(request, () -> alias, to));
     }
 
     private CompletableFuture<ApiResponse> remove(ApiRequest request) {

@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -51,6 +52,22 @@ public final class PublishCheck {
         this.service = service;
         this.query = new GroupQuery<>(
                 node.log(), "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
+    }
+
+    /**
+     * Catches up with the leader where an outdated state would let an unlisted address pass {@link #check}: the node would not find the
+     * cluster, or would probe a former master. Other calls save the round trip.
+     *
+     * @param given the cluster's alias, or its master's address
+     * @return the failure if no leader responds
+     */
+    Optional<WriteOutcome> catchUpFor(String given, HostPort master) {
+        boolean isUnlisted = monitoring(given)
+                .filter(each -> !each.servers().contains(master))
+                .isPresent();
+        return isUnlisted || given.contains(":") || !node.caughtUp().getAsBoolean()
+                ? service.catchUp()
+                : Optional.empty();
     }
 
     /**

@@ -49,6 +49,7 @@ class LeaderWithoutLoginTest {
                         probes::keySet,
                         alias -> null,
                         alias -> Set.of(),
+                        (alias, other) -> true,
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         Map.of(),

@@ -33,7 +33,7 @@ class NamedServersTest {
             node.masters.add("billing", OTHER, true);
             node.monitor("billing", Monitoring.Kind.MYSQL, List.of(OTHER, REPLICA));
             node.monitor("orders", Monitoring.Kind.MYSQL, List.of(MONITORED, OTHER));
-            node.masters.setAlias("billing", "shop");
+            node.masters.rename("billing", "shop");
             assertThat(named.clusterOf(Monitoring.Kind.MYSQL, REPLICA)).contains("shop");
             node.masters.configure(
                     node.state.machine().state().clusters().get("shop").orElseThrow(), null);

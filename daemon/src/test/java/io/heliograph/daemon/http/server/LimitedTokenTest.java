@@ -50,7 +50,7 @@ class LimitedTokenTest {
             new Allowed("POST", "/v1/clusters/{alias}/promotion", "{'master':'{server}'}", 404),
             new Allowed("POST", "/v1/clusters/{alias}/submit", "", 200),
             new Allowed("PUT", "/v1/clusters/{alias}/master", "{'master':'{server}','force':true}", 200),
-            new Allowed("POST", "/v1/clusters/{alias}/rename", "{'alias':'orders'}", 200),
+            new Allowed("POST", "/v1/clusters/{alias}/rename", "{'alias':'orders'}", 403),
             new Allowed("DELETE", "/v1/clusters/{alias}", "", 200));
 
     private TestNode node;
@@ -160,5 +160,35 @@ class LimitedTokenTest {
 
     private Reply register(String server) {
         return send("PUT", "/v1/clusters/{alias}/master", "{'master':'{server}','register':true}", "eu-new", server);
+    }
+
+    @Test
+    void when_a_cluster_is_monitored_then_only_an_admin_renames_it_and_learns_of_other_logins() {
+        assertThat(List.of(
+                        rename("hook", "orders", "eu-1"),
+                        rename("writer", "orders", "x"),
+                        setAlias("writer", "orders", "x"),
+                        setAlias("writer", "db1:3306", "x")))
+                .allSatisfy(reply -> {
+                    assertThat(reply.status()).isEqualTo(403);
+                    assertThat(reply.detail()).contains("renaming a monitored cluster needs admin");
+                });
+        assertThat(rename("writer", "shop", "store").status()).isEqualTo(200);
+
+        assertThat(rename("boss", "orders", "sales").body()).contains("sales").doesNotContain("logins");
+        assertThat(rename("boss", "sales", TestNode.WITH_OWN_LOGINS).body()).contains("logins have changed");
+        assertThat(setAlias("boss", "db1:3306", "orders").body()).contains("logins have changed");
+    }
+
+    private Reply rename(String caller, String from, String to) {
+        return node.client.call("POST", "/v1/clusters/" + from + "/rename", "{\"alias\":\"" + to + "\"}", as(caller));
+    }
+
+    private Reply setAlias(String caller, String hint, String to) {
+        return node.client.call("GET", "/api/set-cluster-alias/" + hint + "?alias=" + to, "", as(caller));
+    }
+
+    private static Map<String, String> as(String caller) {
+        return Map.of("Authorization", "Bearer " + caller + ".secret");
     }
 }

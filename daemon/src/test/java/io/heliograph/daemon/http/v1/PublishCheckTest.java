@@ -166,4 +166,41 @@ class PublishCheckTest {
                         .status())
                 .isEqualTo(200);
     }
+
+    @Test
+    void when_the_master_accepts_writes_then_no_other_request_publishes_an_unlisted_address() throws IOException {
+        monitor(Set.of("dc1"), replica.address());
+        HostPort typo = new HostPort("127.0.0.1", 1);
+
+        assertThat(List.of(
+                        publish("orders", typo, ",\"register\":true,\"generation\":7"),
+                        publish("orders", typo, ",\"expected\":\"" + master.address() + "\""),
+                        publish(master.address().toString(), typo, "")))
+                .allSatisfy(reply -> assertThat(reply.detail()).contains("is not a monitored server"));
+        assertThat(trio.dc1
+                        .client
+                        .call("PUT", "/v1/clusters/orders", "{\"master\":\"" + typo + "\"}")
+                        .body())
+                .contains("stays " + master.address());
+        assertThat(published()).isEqualTo(master.address());
+
+        master.readOnly = true;
+        assertThat(publish("orders", typo, "").status())
+                .as("after another tool has demoted the master")
+                .isEqualTo(200);
+    }
+
+    @Test
+    void when_the_node_has_missed_a_switchover_then_it_still_refuses_an_unlisted_address() throws IOException {
+        monitor(Set.of("dc3"), replica.address());
+        master.readOnly = true;
+        trio.dc1.log.whenCatchingUp = () -> {
+            replica.follow(null);
+            replica.readOnly = false;
+            trio.dc1.masters.publish("orders", replica.address(), false, null, 0, "", "");
+        };
+
+        assertThat(publish("orders", new HostPort("127.0.0.1", 1), "").detail())
+                .contains("whose master " + replica.address() + " accepts writes");
+    }
 }

@@ -27,6 +27,7 @@ public final class FakeServer implements AutoCloseable {
     private final Map<String, String> responses = new ConcurrentHashMap<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile Runnable beforePost = () -> {};
+    volatile int livenessStatus = 200;
     private volatile int status = 200;
     private volatile String body = "{}";
 
@@ -77,7 +78,7 @@ public final class FakeServer implements AutoCloseable {
 
     private void handle(HttpExchange exchange) throws IOException {
         if (exchange.getRequestURI().getPath().equals("/health/live")) {
-            exchange.sendResponseHeaders(200, -1);
+            exchange.sendResponseHeaders(livenessStatus, -1);
             exchange.close();
             return;
         }

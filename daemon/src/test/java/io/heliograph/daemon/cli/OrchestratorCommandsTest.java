@@ -159,7 +159,8 @@ class OrchestratorCommandsTest {
     void when_there_is_no_leader_then_all_endpoints_are_tried() throws Exception {
         try (FakeServer other = new FakeServer()) {
             String list = server.url() + " " + other.url();
-            String refusal = "{\"detail\":\"no quorum\",\"outcome\":\"refused\"}";
+            String refusal =
+                    "{\"type\":\"urn:heliograph:problem:not-available\",\"detail\":\"no quorum\",\"outcome\":\"refused\"}";
             server.respond(503, refusal);
             other.respond(503, refusal);
             Run.of("-c", "submit-masters-to-kv-stores", "-U", list).expectFailure(3, "not leader");

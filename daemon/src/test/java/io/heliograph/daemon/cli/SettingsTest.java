@@ -63,7 +63,9 @@ class SettingsTest {
 
     @Test
     void when_an_endpoint_option_is_repeated_or_precedes_the_subcommand_then_it_applies() {
-        other.respond(503, "{\"title\":\"Starting\",\"detail\":\"this node is starting\"}");
+        other.respond(
+                503,
+                "{\"type\":\"urn:heliograph:problem:starting\",\"title\":\"Starting\",\"detail\":\"this node is starting\"}");
         run(Map.of(), "snapshot", "take", "-e", other.url(), "-e", server.url()).expectDone("snapshot at index 1");
         server.respond(200, "{\"leader\":\"dc2\"}");
         run(Map.of(), "leader", "--endpoint", server.url(), "transfer", "dc2").expectDone("dc2 is the leader");

@@ -11,6 +11,8 @@ import java.net.Socket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Failover between endpoints, and the cases in which a request must not be retried. */
 class SeveralNodesTest {
@@ -18,7 +20,7 @@ class SeveralNodesTest {
     private static final String LED = "{\"leader\":{\"id\":\"dc2\",\"http\":\"http://h:3000\"},\"hasQuorum\":true}";
     private static final String CUT_OFF = LED.replace("true", "false");
     private static final String NO_QUORUM =
-            "{\"title\":\"Not available\",\"status\":503,\"detail\":\"no leader\",\"outcome\":\"refused\"}";
+            "{\"type\":\"urn:heliograph:problem:not-available\",\"title\":\"Not available\",\"status\":503,\"detail\":\"no leader\",\"outcome\":\"refused\"}";
 
     private FakeServer first;
     private FakeServer second;
@@ -47,7 +49,9 @@ class SeveralNodesTest {
         first.respond(503, NO_QUORUM);
         second.respond(200, "{\"revision\":7,\"changed\":true}");
         run("publish", "a", "db1:1").expectDone("committed at revision 7");
-        first.respond(503, "{\"title\":\"Catching up\",\"detail\":\"not caught up\"}");
+        first.respond(
+                503,
+                "{\"type\":\"urn:heliograph:problem:catching-up\",\"title\":\"Catching up\",\"detail\":\"not caught up\"}");
         second.respond(200, "[]");
         run("cluster", "list").expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS  STATE  CONDITION");
         first.respond(500, "{\"Code\":\"ERROR\",\"Message\":\"not leader\",\"Details\":null}");
@@ -68,14 +72,17 @@ class SeveralNodesTest {
 
     @Test
     void when_a_store_of_the_node_is_down_then_no_other_node_is_tried() {
-        first.respond(503, "{\"title\":\"Store not available\",\"detail\":\"consul is away\"}");
+        first.respond(
+                503,
+                "{\"type\":\"urn:heliograph:problem:store-not-available\",\"title\":\"Store not available\",\"detail\":\"consul is away\"}");
         run("kv", "list", "--store", "consul").expectFailure(3, "consul is away");
         assertThat(second.requests).isEmpty();
     }
 
     @Test
     void when_a_node_has_responded_then_it_gets_all_further_requests() {
-        first.respond(503, "{\"title\":\"Starting\",\"detail\":\"starting\"}");
+        first.respond(
+                503, "{\"type\":\"urn:heliograph:problem:starting\",\"title\":\"Starting\",\"detail\":\"starting\"}");
         second.respond(200, "{\"epoch\":3,\"cluster\":\"mine\",\"stores\":{\"zk\":{\"epoch\":9,\"owner\":\"other\"}}}");
         assertThat(run("adopt").exitCode()).isZero();
         assertThat(first.requests).hasSize(1);
@@ -186,5 +193,28 @@ class SeveralNodesTest {
                         "heliograph: " + first.url() + " responded with 503 to POST /v1/snapshots",
                         "heliograph: no leader",
                         "heliograph: " + second.url() + " responded with 200 to POST /v1/snapshots");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"502, <h1>Bad Gateway</h1>", "503, no healthy upstream", "503, {\"title\":\"Stopping\"}", "504, {}"})
+    void when_a_proxy_reports_an_error_then_a_write_is_unknown_and_only_a_read_is_resent(int status, String body) {
+        first.respond(status, body);
+        second.respond(200, LED);
+
+        run("publish", "a", "db1:1").expectFailure(4, "responded with " + status, "may or may not have happened");
+        assertThat(first.requests).hasSize(1);
+        assertThat(second.requests).isEmpty();
+        run("leader").expectDone("dc2 http://h:3000");
+    }
+
+    @Test
+    void when_a_proxy_fails_the_liveness_check_then_it_gets_no_write() {
+        first.livenessStatus = 503;
+        second.respond(200, "{\"revision\":7,\"changed\":true}");
+        run("publish", "a", "db1:1").expectDone("committed at revision 7");
+
+        second.livenessStatus = 502;
+        run("publish", "a", "db1:1").expectFailure(3, "a proxy");
+        assertThat(first.requests).isEmpty();
     }
 }

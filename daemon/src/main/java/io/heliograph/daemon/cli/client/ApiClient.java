@@ -199,8 +199,9 @@ public final class ApiClient {
         CompletableFuture<?>[] all = candidates.stream()
                 .map(endpoint -> CompletableFuture.runAsync(() -> {
                     try {
-                        http.send(endpoint.at("/health/live"), "GET", "", timeout);
-                        first.complete(endpoint);
+                        if (!isProxyError(http.send(endpoint.at("/health/live"), "GET", "", timeout))) {
+                            first.complete(endpoint);
+                        }
                     } catch (IOException e) {
                         log.accept(endpoint + ": " + e.getMessage());
                     }
@@ -213,7 +214,10 @@ public final class ApiClient {
     private void checkLiveness(Endpoint endpoint) throws TryNextNodeException {
         Duration limit = timeout.compareTo(LIVENESS_TIMEOUT) < 0 ? timeout : LIVENESS_TIMEOUT;
         try {
-            http.send(endpoint.at("/health/live"), "GET", "", limit);
+            RawResponse raw = http.send(endpoint.at("/health/live"), "GET", "", limit);
+            if (isProxyError(raw)) {
+                throw new TryNextNodeException(describeProxyError(endpoint, raw));
+            }
         } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
         } catch (IOException e) {
@@ -227,7 +231,11 @@ public final class ApiClient {
 
     private RawResponse send(Endpoint endpoint, Request request) throws TryNextNodeException {
         try {
-            return http.send(endpoint.at(request.path()), request.method(), request.body(), timeout);
+            RawResponse raw = http.send(endpoint.at(request.path()), request.method(), request.body(), timeout);
+            if (isProxyError(raw)) {
+                throw noResponse(request, describeProxyError(endpoint, raw));
+            }
+            return raw;
         } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
         } catch (HttpTransport.ResponseTimeoutException e) {
@@ -235,6 +243,21 @@ public final class ApiClient {
         } catch (IOException e) {
             throw noResponse(request, "the connection to " + endpoint + " broke: " + e.getMessage());
         }
+    }
+
+    /** Whether this is a 502, 503 or 504 that no node has written. The proxy may have passed the request on before it gave up. */
+    private static boolean isProxyError(RawResponse raw) {
+        try {
+            return raw.status() >= 502
+                    && raw.status() <= 504
+                    && !StreamingJson.parse(raw.body()).path("type").asText().startsWith("urn:heliograph:problem:");
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    private static String describeProxyError(Endpoint endpoint, RawResponse raw) {
+        return "a proxy at " + endpoint + " responded with " + raw.status();
     }
 
     /** Ends the command when the request was a write: its outcome is unknown, so no other node may get it. */

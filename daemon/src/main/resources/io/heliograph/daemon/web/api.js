@@ -6,7 +6,7 @@ const CHANGE_TIMEOUT_MS = 60000; // a switchover responds when it has promoted i
 const EVENTS_TIMEOUT_MS = 40000; // the node sends a keep-alive every 15 seconds
 
 export class Problem extends Error {
-  // status is 0 without a response; body is the API's problem document
+  // status is 0 without a response of the node; body is the API's problem document
   constructor(status, detail, body = {}) {
     super(detail);
     this.status = status;
@@ -20,14 +20,13 @@ export const token = {
 };
 
 // Takes the token from a link that ends in #token=… or #/VIEW?token=…, which browsers send to no server, and removes it from the
-// address bar and the tab's history. Returns whether there was one.
+// address bar and the tab's history. Returns null if there is none.
 export function takeTokenFromLink() {
   const found = /^(?:#|(#.*)[?&])token=([!-~]+)$/.exec(location.hash);
   if (found) {
-    token.set(found[2]);
     history.replaceState(null, "", location.pathname + location.search + (found[1] ?? ""));
   }
-  return found !== null;
+  return found?.[2] ?? null;
 }
 
 export const clusterPath = (alias) => "v1/clusters/" + encodeURIComponent(alias);
@@ -72,7 +71,10 @@ export async function send(method, path, body, reason) {
   } catch (e) {
     parsed = { detail: forDisplay("detail", text.slice(0, 300)) };
   }
-  if (!response.ok) {
+  // a proxy may have passed the request on before it gave up
+  if ([502, 503, 504].includes(response.status) && !String(parsed?.type).startsWith("urn:heliograph:problem:")) {
+    throw new Problem(0, "a proxy in front of this node responded with " + response.status);
+  } else if (!response.ok) {
     throw new Problem(response.status, parsed.detail || "status " + response.status, parsed);
   }
   return parsed;

@@ -20,6 +20,7 @@ let loadedAt = null;
 let loading = null; // the route whose data is being loaded
 let isStale = false; // something has changed since that load began
 let startedAt = 0;
+let offeredToken = null; // from a link, until the operator has decided
 let timer = 0;
 let stream = null;
 let isLive = false;
@@ -57,6 +58,15 @@ async function loadCluster(alias) {
 
 const notFound = (text) => html`<h1>Not found</h1>${empty(text, html`<a href="#/">Go to the overview</a>`)}`;
 
+const tokenQuestion = () => html`<section id="token-question" class="banner warning" role="alert">
+  <p class="title">${mark("warning")} Replace your token?</p>
+  <p>The link that you opened contains another token. Your actions would have its role, and be recorded under its name.</p>
+  <div class="bar">
+    <button type="button" @click=${() => ((offeredToken = null), draw())}>Keep my token</button>
+    <button type="button" @click=${() => useToken(offeredToken)}>Replace my token</button>
+  </div>
+</section>`;
+
 function content() {
   if (needsSignIn()) {
     return signIn(token.get() || problem.status === 403 ? problem.message : "", useToken);
@@ -88,7 +98,7 @@ function draw() {
         ${headerData ? html`<nav>${tab("#/", "Overview", worst.severity === "ok" ? nothing : mark(worst.severity))} ${tab("#/history", "History")} ${tab("#/nodes", "Nodes")}</nav>` : nothing}
         ${headerData && token.get() ? html`<p class="soft account">${headerData.overview.caller} <button type="button" class="small" @click=${() => useToken("")}>Sign out</button></p>` : nothing}
       </header>
-      <main tabindex="-1">${content()}</main>
+      <main tabindex="-1">${offeredToken ? tokenQuestion() : nothing}${content()}</main>
       <footer class="soft">
         ${headerData ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
         <a href="v1/openapi.yaml">API</a>
@@ -185,15 +195,24 @@ function onSearch(text) {
 function useToken(value) {
   token.set(value);
   stream?.abort();
-  [stream, isLive, headerData, problem] = [null, false, null, null];
+  [stream, isLive, headerData, problem, offeredToken] = [null, false, null, null, null];
   navigate();
 }
 
+// Any site can link here, so a link never replaces a token without a question. Returns whether the link has signed in.
+function openLink() {
+  const linked = takeTokenFromLink();
+  if (linked && (!token.get() || linked === token.get())) {
+    useToken(linked);
+    return true;
+  }
+  offeredToken = linked;
+  navigate();
+  return false;
+}
+
 addEventListener("hashchange", () => {
-  if (takeTokenFromLink()) {
-    useToken(token.get());
-  } else {
-    navigate();
+  if (!openLink()) {
     scrollTo(0, 0);
     document.querySelector("main").focus({ preventScroll: true });
   }
@@ -201,5 +220,4 @@ addEventListener("hashchange", () => {
 addEventListener("changed", refresh);
 addEventListener("resize", drawArrows);
 setInterval(refresh, POLL_MS);
-takeTokenFromLink();
-navigate();
+openLink();

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -272,7 +273,8 @@ class PageIT {
     }
 
     @Test
-    void when_a_proxy_adds_a_path_prefix_and_buffers_events_then_the_page_polls() throws Exception {
+    void when_a_proxy_adds_a_path_prefix_and_buffers_events_then_the_page_polls_and_its_errors_are_unknown_outcomes()
+            throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         HttpServer proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         proxy.setExecutor(threads);
@@ -304,6 +306,11 @@ class PageIT {
                 exchange.close();
             }
         });
+        AtomicInteger writes = new AtomicInteger();
+        proxy.createContext("/ops/masters/v1/clusters/users/submit", exchange -> {
+            exchange.sendResponseHeaders(502 + writes.getAndIncrement(), -1);
+            exchange.close();
+        });
         proxy.start();
         try {
             browser.open("http://127.0.0.1:" + proxy.getAddress().getPort() + "/ops/masters/");
@@ -311,6 +318,12 @@ class PageIT {
             page.awaitText("#live", "Polling every 5 s");
             publish("users", "127.0.0.45:3306", "");
             page.awaitText("[aria-label=Keys]", "127.0.0.45:3306");
+
+            for (int status = 502; status <= 504; status++) {
+                page.press("Submit…");
+                page.complete("Submit", "test", "responded with " + status, "may or may not have been made");
+            }
+            assertThat(writes).hasValue(3);
         } finally {
             browser.open("about:blank");
             proxy.stop(0);
@@ -374,11 +387,20 @@ class PageIT {
         page.awaitText("[role=alert]", "token", "revoked");
 
         page.open(node, "#/clusters/secret?token=" + limited);
+        page.press("Replace my token");
         page.awaitText("main", "Actions are disabled: europe may change only eu-*");
         assertThat(browser.run("return navigation.entries().map(entry => entry.url).join()")
                         .asText())
                 .endsWith("/#/clusters/secret")
                 .doesNotContain("token");
+
+        browser.open(node.httpUri() + "/#/nodes?token=planted");
+        page.awaitText("#token-question", "Replace your token?");
+        page.awaitText("main", "dc1");
+        page.inspect("token-question");
+        page.press("Keep my token");
+        assertThat(page.count("#token-question")).isZero();
+        page.awaitText(".account", "europe");
         page.press("Overview");
         page.press("eu-1");
         page.press("Submit…");

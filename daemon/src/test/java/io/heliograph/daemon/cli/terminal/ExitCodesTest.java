@@ -45,7 +45,7 @@ class ExitCodesTest {
     @CsvSource({"300, 1", "400, 2", "401, 1", "404, 1", "409, 1", "413, 1", "500, 1", "503, 3", "504, 4"})
     void when_the_server_responds_with_an_error_then_its_message_is_printed_and_the_status_sets_the_exit_code(
             int status, int exitCode) {
-        server.respond(status, "{\"detail\":\"the server's own words\"}");
+        server.respond(status, "{\"type\":\"urn:heliograph:problem:any\",\"detail\":\"the server's own words\"}");
         Run.at(server, "publish", "a", "db1:1").expectFailure(exitCode, "the server's own words");
     }
 
@@ -54,7 +54,9 @@ class ExitCodesTest {
         server.respond(409, "{}");
         Run.at(server, "submit").expectFailure(1, "status 409");
         server.respond(502, "<html>bad gateway</html>");
-        Run.at(server, "submit").expectFailure(1, server.url(), "502", "without JSON");
+        Run.at(server, "submit").expectFailure(4, server.url(), "502", "may or may not have happened");
+        server.respond(500, "<html>error</html>");
+        Run.at(server, "submit").expectFailure(1, server.url(), "500", "without JSON");
         server.respond(200, "hello");
         Run.at(server, "submit").expectFailure(1, "200, but without JSON");
     }

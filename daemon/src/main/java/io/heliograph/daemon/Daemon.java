@@ -3,6 +3,7 @@ package io.heliograph.daemon;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.auth.Authenticator;
@@ -18,6 +19,7 @@ import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -177,14 +179,7 @@ public final class Daemon implements AutoCloseable {
         NewerMasters newer =
                 new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
         DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
-        LocalNode node = new LocalNode(
-                configuration,
-                log,
-                machine,
-                delivery,
-                deliveryCheck,
-                delivery::isOpen,
-                () -> warnings(newer, check, notifier, writes));
+
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
         AtomicReference<DatabaseLogins> current = new AtomicReference<>(openLogins(databases, named));
@@ -206,10 +201,21 @@ public final class Daemon implements AutoCloseable {
                         databases.interval(),
                         databases.blankAfter(),
                         hookPrograms(configuration.hooks()),
-                        configuration.hooks().timeout()),
+                        configuration.hooks().timeout(),
+                        new FailoverLimit(
+                                databases.failoverLimit(),
+                                databases.failoverLimitPeriod().toMillis())),
                 named,
                 cluster -> undelivered(delivery, cluster),
                 deliveryCheck::problems));
+        LocalNode node = new LocalNode(
+                configuration,
+                log,
+                machine,
+                delivery,
+                deliveryCheck,
+                delivery::isOpen,
+                () -> warnings(newer, check, notifier, writes, topology));
         registerMetrics(node, topology, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
@@ -257,6 +263,7 @@ public final class Daemon implements AutoCloseable {
     private static Map<Hook, Path> hookPrograms(Configuration.Hooks hooks) {
         Map<Hook, Path> programs = new EnumMap<>(Hook.class);
         programs.compute(Hook.PRE_FAILOVER, (hook, none) -> hooks.preFailover());
+        programs.compute(Hook.FENCE, (hook, none) -> hooks.fence());
         programs.compute(Hook.PRE_PROMOTE, (hook, none) -> hooks.prePromote());
         programs.compute(Hook.POST_PROMOTE, (hook, none) -> hooks.postPromote());
         return programs;
@@ -390,12 +397,14 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static List<NodeWarning> warnings(
-            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes) {
+            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes, Topology topology) {
         Optional<NodeWarning> dns =
                 writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
         return Stream.of(
                         newer.warnings().stream(),
                         check.warnings().stream(),
+                        Stream.of(new NodeWarning(NodeWarning.Kind.PROBES_LATE, ConditionText.PROBES_LATE, ""))
+                                .filter(warning -> topology.isOverloaded()),
                         notifier.warnings().stream(),
                         dns.stream())
                 .flatMap(each -> each)

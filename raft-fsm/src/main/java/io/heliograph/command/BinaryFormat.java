@@ -188,6 +188,7 @@ public final class BinaryFormat {
         writeSemiSync(out, policy.semiSync());
         out.writeBoolean(policy.isStrict());
         out.writeLong(policy.maxDataLossMillis());
+        out.writeBoolean(policy.isSelfFencing());
         writeHostPorts(out, policy.noPromote());
         out.writeLong(policy.timing().delayMillis());
         out.writeLong(policy.timing().cooldownMillis());
@@ -199,6 +200,7 @@ public final class BinaryFormat {
                 readSemiSync(in),
                 in.readBoolean(),
                 in.readLong(),
+                in.readBoolean(),
                 readHostPorts(in),
                 new FailoverPolicy.Timing(in.readLong(), in.readLong()));
     }
@@ -335,9 +337,18 @@ public final class BinaryFormat {
                 readSteps(in));
     }
 
+    public static void writeLoss(DataOutputStream out, MeasuredLoss loss) throws IOException {
+        writeString(out, loss.gtids());
+        out.writeLong(loss.count());
+        out.writeBoolean(loss.isExact());
+    }
+
+    public static MeasuredLoss readLoss(DataInputStream in) throws IOException {
+        return new MeasuredLoss(readString(in), in.readLong(), in.readBoolean());
+    }
+
     static void writeProgress(DataOutputStream out, Reparent.Progress progress) throws IOException {
-        out.writeBoolean(progress.needsPreFailover());
-        out.writeBoolean(progress.hasPreFailoverSucceeded());
+        writeList(out, progress.facts(), (unused, fact) -> out.writeByte(fact.wireId()));
         String failure = progress.postPromoteFailure();
         out.writeBoolean(failure != null);
         if (failure != null) {
@@ -355,8 +366,7 @@ public final class BinaryFormat {
 
     static Reparent.Progress readProgress(DataInputStream in) throws IOException {
         return new Reparent.Progress(
-                in.readBoolean(),
-                in.readBoolean(),
+                Set.copyOf(readList(in, unused -> ofWireId(Reparent.Fact.values(), Reparent.Fact::wireId, in))),
                 in.readBoolean() ? readString(in) : null,
                 in.readBoolean()
                         ? new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readString(in))

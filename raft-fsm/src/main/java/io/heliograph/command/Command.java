@@ -54,7 +54,9 @@ public sealed interface Command {
         DECLARE_CLUSTER(46, DeclareCluster.class),
         SET_ROLE_STATE(47, SetRoleState.class),
         REJOIN(48, Rejoin.class),
-        DECLARE_STOPPED(49, DeclareStopped.class);
+        DECLARE_STOPPED(49, DeclareStopped.class),
+        RELEASE_FAILOVERS(50, ReleaseFailovers.class),
+        RECORD_LOSS(51, RecordLoss.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -170,8 +172,34 @@ public sealed interface Command {
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
+     * @param limit for the automatic failover of a dead master, the leader's setting; otherwise null. See {@link io.heliograph.fsm.RecentFailovers}
      */
-    record BeginReparent(String alias, long revision, Reparent reparent, long decidedAt) implements Command {}
+    record BeginReparent(String alias, long revision, Reparent reparent, long decidedAt, @Nullable FailoverLimit limit)
+            implements Command {
+
+        public BeginReparent(String alias, long revision, Reparent reparent, long decidedAt) {
+            this(alias, revision, reparent, decidedAt, null);
+        }
+    }
+
+    /**
+     * Lets the next automatic failover of each of these clusters exceed the {@link FailoverLimit}, if it starts within the limit's period.
+     *
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
+     */
+    record ReleaseFailovers(List<String> aliases, long decidedAt) implements Command {
+
+        public ReleaseFailovers {
+            aliases = List.copyOf(aliases);
+        }
+    }
+
+    /**
+     * Adds to an entry of the history what its failover has really lost.
+     *
+     * @param revision of that entry; changes nothing if the history no longer has it
+     */
+    record RecordLoss(long revision, MeasuredLoss loss) implements Command {}
 
     /**
      * Names the only server that may be made writable, and publishes it. Naming the old master aborts the reparent.
@@ -244,7 +272,8 @@ public sealed interface Command {
     record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
 
     /**
-     * Begins or ends a pause of automatic failover, or the maintenance of a server.
+     * Begins or ends a pause of automatic failover, or the maintenance of a server. A pause ends each automatic failover that is not {@link
+     * Reparent.Fact#UNDER_WAY}.
      *
      * @param alias a monitored cluster; empty for all clusters
      * @param server in maintenance; null for the cluster

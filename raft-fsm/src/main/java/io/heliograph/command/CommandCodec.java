@@ -22,8 +22,10 @@ import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
+import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.Rejoin;
+import io.heliograph.command.Command.ReleaseFailovers;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -112,6 +114,20 @@ public final class CommandCodec {
                 out.writeLong(((BeginReparent) command).revision());
                 BinaryFormat.writeReparent(out, ((BeginReparent) command).reparent());
                 out.writeLong(((BeginReparent) command).decidedAt());
+                FailoverLimit limit = ((BeginReparent) command).limit();
+                out.writeBoolean(limit != null);
+                if (limit != null) {
+                    out.writeInt(limit.count());
+                    out.writeLong(limit.periodMillis());
+                }
+            }
+            case RELEASE_FAILOVERS -> {
+                BinaryFormat.writeStrings(out, ((ReleaseFailovers) command).aliases());
+                out.writeLong(((ReleaseFailovers) command).decidedAt());
+            }
+            case RECORD_LOSS -> {
+                out.writeLong(((RecordLoss) command).revision());
+                BinaryFormat.writeLoss(out, ((RecordLoss) command).loss());
             }
             case PROMOTE_MASTER -> {
                 out.writeLong(((PromoteMaster) command).reparent());
@@ -233,7 +249,13 @@ public final class CommandCodec {
                     BinaryFormat.readString(in), BinaryFormat.readStrings(in), BinaryFormat.readStrings(in));
             case RECORD_NOTIFIED -> new RecordNotified(in.readLong());
             case BEGIN_REPARENT -> new BeginReparent(
-                    BinaryFormat.readString(in), in.readLong(), BinaryFormat.readReparent(in), in.readLong());
+                    BinaryFormat.readString(in),
+                    in.readLong(),
+                    BinaryFormat.readReparent(in),
+                    in.readLong(),
+                    in.readBoolean() ? new FailoverLimit(in.readInt(), in.readLong()) : null);
+            case RELEASE_FAILOVERS -> new ReleaseFailovers(BinaryFormat.readStrings(in), in.readLong());
+            case RECORD_LOSS -> new RecordLoss(in.readLong(), BinaryFormat.readLoss(in));
             case PROMOTE_MASTER -> new PromoteMaster(
                     in.readLong(),
                     readSetMaster(in),

@@ -9,8 +9,9 @@ import java.util.List;
  * @param semiSync the semi-sync settings that the leader works towards: its servers may send ACKs, and {@link RoleState} says which of them
  *     do. {@link SemiSync#NONE} with asynchronous replication, and unless the mode is {@link Mode#AUTOMATIC}
  * @param isStrict whether commits keep waiting while too few replicas send ACKs; otherwise the master commits alone
- * @param maxDataLossMillis an automatic failover may lose the writes of this period before the master failed; 0 if semi-sync must
+ * @param maxDataLossMillis an automatic failover may promote a replica that lacks the writes of this period before the master was last seen; 0 if semi-sync must
  *     prove that none is lost
+ * @param isSelfFencing whether a node that loses its quorum may make the master read-only; only with a maximum data loss
  * @param noPromote servers that are never promoted; sorted
  */
 public record FailoverPolicy(
@@ -18,6 +19,7 @@ public record FailoverPolicy(
         SemiSync semiSync,
         boolean isStrict,
         long maxDataLossMillis,
+        boolean isSelfFencing,
         List<HostPort> noPromote,
         Timing timing) {
 
@@ -54,17 +56,18 @@ public record FailoverPolicy(
     }
 
     public static FailoverPolicy manual(List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, false, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with semi-synchronous replication. */
     public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, false, noPromote, Timing.DEFAULT);
     }
 
     /** Automatic failover with asynchronous replication. */
     public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(
+                Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, false, noPromote, Timing.DEFAULT);
     }
 
     public boolean isAutomatic() {
@@ -76,15 +79,24 @@ public record FailoverPolicy(
         return semiSync.requiredAcks() > 0;
     }
 
+    /** Whether automatic failover is on, and may lose data. */
+    public boolean isAsynchronous() {
+        return isAutomatic() && maxDataLossMillis > 0;
+    }
+
+    public FailoverPolicy withSelfFencing(boolean next) {
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, next, noPromote, timing);
+    }
+
     public FailoverPolicy withTiming(Timing next) {
-        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, noPromote, next);
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, next);
     }
 
     public FailoverPolicy withStrict(boolean next) {
-        return new FailoverPolicy(mode, semiSync, next, maxDataLossMillis, noPromote, timing);
+        return new FailoverPolicy(mode, semiSync, next, maxDataLossMillis, isSelfFencing, noPromote, timing);
     }
 
     public FailoverPolicy withSemiSync(SemiSync next) {
-        return new FailoverPolicy(mode, next, isStrict, maxDataLossMillis, noPromote, timing);
+        return new FailoverPolicy(mode, next, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing);
     }
 }

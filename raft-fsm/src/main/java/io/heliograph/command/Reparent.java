@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -116,31 +118,58 @@ public record Reparent(
         }
     }
 
+    /** Something that stays true for the rest of a reparent, with its number in the log. */
+    public enum Fact {
+        /** A node has the pre-failover hook, so that a leader without it must not continue. */
+        NEEDS_PRE_FAILOVER(1),
+        PRE_FAILOVER_SUCCEEDED(2),
+        /** As {@link #NEEDS_PRE_FAILOVER}, for the fence hook. */
+        NEEDS_FENCE(3),
+        /** The fence hook has stopped or isolated the old master. */
+        FENCE_SUCCEEDED(4),
+        /** This lossless failover is beyond the {@link FailoverLimit}, and does not run the fence hook. */
+        SKIPS_FENCE(5),
+        /** The operator has asked that no hook run. */
+        SKIPS_HOOKS(6),
+        /** The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic failover. */
+        UNDER_WAY(7);
+
+        private final int wireId;
+
+        Fact(int wireId) {
+            this.wireId = wireId;
+        }
+
+        int wireId() {
+            return wireId;
+        }
+    }
+
     /**
-     * The facts that a later leader, or another node, needs. The timeline tells the operator of them, but can drop steps.
+     * What a later leader, or another node, needs to know. The timeline tells the operator of it, but can drop steps.
      *
-     * @param needsPreFailover whether the failover relies on the fencing of that hook, so that a leader without it must not continue
+     * @param facts in the order of their declaration
      * @param postPromoteFailure null until that hook has ended; empty if it succeeded; otherwise one line for the operator
      * @param waitingFor null while the reparent makes progress
      */
-    public record Progress(
-            boolean needsPreFailover,
-            boolean hasPreFailoverSucceeded,
-            @Nullable String postPromoteFailure,
-            @Nullable Wait waitingFor) {
+    public record Progress(Set<Fact> facts, @Nullable String postPromoteFailure, @Nullable Wait waitingFor) {
 
-        public static final Progress NONE = new Progress(false, false, null, null);
+        public static final Progress NONE = of();
 
-        /** For a failover that a pre-failover hook may veto. */
-        public static final Progress NEEDS_PRE_FAILOVER = new Progress(true, false, null, null);
+        public Progress {
+            facts = Collections.unmodifiableSet(new TreeSet<>(facts));
+        }
 
-        /** Adds what the leader has learned since. No fact about a hook is ever withdrawn. */
-        Progress with(Progress later) {
+        public static Progress of(Fact... facts) {
+            return new Progress(Set.of(facts), null, null);
+        }
+
+        /** Adds what the leader has learned since, and replaces what it waits for. */
+        public Progress with(Progress later) {
+            Set<Fact> all = new TreeSet<>(facts);
+            all.addAll(later.facts);
             return new Progress(
-                    needsPreFailover || later.needsPreFailover,
-                    hasPreFailoverSucceeded || later.hasPreFailoverSucceeded,
-                    postPromoteFailure == null ? later.postPromoteFailure : postPromoteFailure,
-                    later.waitingFor);
+                    all, postPromoteFailure == null ? later.postPromoteFailure : postPromoteFailure, later.waitingFor);
         }
     }
 
@@ -174,6 +203,14 @@ public record Reparent(
 
     public boolean isFailover() {
         return kind.isFailover();
+    }
+
+    public boolean has(Fact fact) {
+        return progress.facts.contains(fact);
+    }
+
+    public Reparent with(Fact fact) {
+        return with(Progress.of(fact));
     }
 
     /** Returns the semi-sync settings that a safety rule may rely on; {@link Baseline#semiSync} has those that follow the role. */

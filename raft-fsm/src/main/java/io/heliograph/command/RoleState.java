@@ -74,7 +74,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** This new master inherits semi-sync without lossless automatic failover, and has not had enough ACKs yet. */
         ENABLE_SEMI_SYNC(12),
         /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
-        NEEDS_PURGED(13);
+        NEEDS_PURGED(13),
+        /** It was unreachable when its master began to reuse the GTIDs of lost transactions. Only the operator can compare its data. */
+        MAY_HAVE_DIVERGED(14);
 
         private final int wireId;
 
@@ -107,8 +109,8 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /** The flags for which the leader reconciles a cluster even without automatic failover. */
-    private static final Set<Flag> PENDING = EnumSet.complementOf(
-            EnumSet.of(Flag.MEMBER, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED));
+    private static final Set<Flag> PENDING = EnumSet.complementOf(EnumSet.of(
+            Flag.MEMBER, Flag.MAY_HAVE_DIVERGED, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED));
 
     public RoleState {
         Map<HostPort, Server> kept = new HashMap<>(servers);

@@ -29,7 +29,9 @@ public record Step(long time, Type type, String text) {
         /** The reparent has had to wait. Only {@link Reparent.Progress#waitingFor} says whether it still does. */
         BLOCKED(10),
         ABORTED(11),
-        COMPLETED(12);
+        COMPLETED(12),
+        /** Instead of {@link #FENCED}, if nothing proves that the old master has stopped accepting writes. */
+        NOT_FENCED(13);
 
         private final int wireId;
 

@@ -1,10 +1,12 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Step;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An entry of the history: one change of a cluster's master.
@@ -16,6 +18,7 @@ import java.util.Locale;
  * @param decidedAt time on the node that proposed the change, in milliseconds since 1970
  * @param by the caller; empty if unknown
  * @param timeline of a switchover or failover, unless {@link MasterHistory} has dropped it; otherwise empty
+ * @param loss null until the old master of a failover has returned
  */
 public record MasterChange(
         String alias,
@@ -26,10 +29,15 @@ public record MasterChange(
         Revision revision,
         long decidedAt,
         String by,
-        List<Step> timeline) {
+        List<Step> timeline,
+        @Nullable MeasuredLoss loss) {
 
     MasterChange with(List<Step> steps) {
-        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps);
+        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, loss);
+    }
+
+    MasterChange with(MeasuredLoss measured) {
+        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, timeline, measured);
     }
 
     /** How the master was changed, with its number in snapshots. */

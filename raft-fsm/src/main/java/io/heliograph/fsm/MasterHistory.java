@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import java.util.ArrayList;
@@ -35,6 +36,15 @@ public final class MasterHistory {
                 return;
             }
         }
+    }
+
+    /** Returns whether that has changed an entry. */
+    boolean recordLoss(long revision, MeasuredLoss loss) {
+        List<MasterChange> before = history;
+        history = before.stream()
+                .map(each -> each.revision().value() == revision ? each.with(loss) : each)
+                .toList();
+        return !history.equals(before);
     }
 
     void add(MasterChange change) {

@@ -22,6 +22,7 @@ public final class ReplicatedState {
     private volatile AccessTokens tokens = AccessTokens.NONE;
     private volatile long notified;
     private volatile long pausedUntil;
+    private volatile RecentFailovers recentFailovers = RecentFailovers.NONE;
     private volatile int level = FormatLevel.FIRST;
     private volatile long epoch;
     private volatile long group;
@@ -33,10 +34,11 @@ public final class ReplicatedState {
         this.lastIndex = lastIndex;
     }
 
-    /** Copies one cluster with its write set, if it is registered, and the pause of all clusters. */
+    /** Copies one cluster with its write set, if it is registered, the pause of all clusters, and the recent failovers. */
     ReplicatedState excerpt(String alias) {
         ReplicatedState copy = new ReplicatedState(epoch, lastIndex);
         copy.pausedUntil = pausedUntil;
+        copy.recentFailovers = recentFailovers;
         clusters.get(alias).ifPresent(cluster -> {
             copy.clusters.put(cluster);
             desired.get(cluster.head()).ifPresent(copy.desired::put);
@@ -77,6 +79,14 @@ public final class ReplicatedState {
 
     void setPausedUntil(long millis) {
         pausedUntil = millis;
+    }
+
+    public RecentFailovers recentFailovers() {
+        return recentFailovers;
+    }
+
+    void setRecentFailovers(RecentFailovers next) {
+        recentFailovers = next;
     }
 
     public AccessTokens tokens() {

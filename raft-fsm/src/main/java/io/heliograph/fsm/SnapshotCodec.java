@@ -3,6 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.BinaryFormat;
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -14,13 +15,14 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
  * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, group name, long
  * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
  * clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
- * {@link ReplicatedState#pausedUntil}; only if {@link DesiredState#keepsNewerMasters} or a cluster waits, the long epoch of the restored snapshot and the
+ * {@link ReplicatedState#pausedUntil}, the {@link RecentFailovers}; only if {@link DesiredState#keepsNewerMasters} or a cluster waits, the long epoch of the restored snapshot and the
  * {@link DesiredState#inherited(String) inherited} heads with their revisions; the {@link ClusterRegistry#waiting} aliases, if there are any;
  * and the CRC32C of all this as an int.
  */
@@ -100,6 +102,7 @@ final class SnapshotCodec {
         BinaryFormat.writeStrings(out, state.tokens().revoked());
         out.writeLong(state.notified());
         out.writeLong(state.pausedUntil());
+        writeFailovers(out, state.recentFailovers());
     }
 
     /**
@@ -144,6 +147,7 @@ final class SnapshotCodec {
         state.setTokens(readTokens(in));
         state.setNotified(in.readLong());
         state.setPausedUntil(in.readLong());
+        state.setRecentFailovers(readFailovers(in));
         if (in.available() > 0) {
             state.desired().snapshotEpoch = in.readLong();
             BinaryFormat.readList(in, unused -> Map.entry(BinaryFormat.readString(in), new Revision(in.readLong())))
@@ -211,6 +215,11 @@ final class SnapshotCodec {
         out.writeLong(change.decidedAt());
         BinaryFormat.writeString(out, change.by());
         BinaryFormat.writeSteps(out, change.timeline());
+        MeasuredLoss loss = change.loss();
+        out.writeBoolean(loss != null);
+        if (loss != null) {
+            BinaryFormat.writeLoss(out, loss);
+        }
     }
 
     private static MasterChange readChange(DataInputStream in) throws IOException {
@@ -223,7 +232,25 @@ final class SnapshotCodec {
                 new Revision(in.readLong()),
                 in.readLong(),
                 BinaryFormat.readString(in),
-                BinaryFormat.readSteps(in));
+                BinaryFormat.readSteps(in),
+                in.readBoolean() ? BinaryFormat.readLoss(in) : null);
+    }
+
+    private static void writeFailovers(DataOutputStream out, RecentFailovers recent) throws IOException {
+        BinaryFormat.writeList(out, recent.lossy(), DataOutputStream::writeLong);
+        BinaryFormat.writeList(out, recent.lossless(), DataOutputStream::writeLong);
+        BinaryFormat.writeList(out, recent.released().entrySet(), (unused, each) -> {
+            BinaryFormat.writeString(out, each.getKey());
+            out.writeLong(each.getValue());
+        });
+    }
+
+    private static RecentFailovers readFailovers(DataInputStream in) throws IOException {
+        return new RecentFailovers(
+                BinaryFormat.readList(in, DataInputStream::readLong),
+                BinaryFormat.readList(in, DataInputStream::readLong),
+                BinaryFormat.readList(in, unused -> Map.entry(BinaryFormat.readString(in), in.readLong())).stream()
+                        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Math::max)));
     }
 
     private static AccessTokens readTokens(DataInputStream in) throws IOException {

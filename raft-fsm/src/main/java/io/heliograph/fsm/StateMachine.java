@@ -24,8 +24,10 @@ import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
+import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Command.RecordNotified;
 import io.heliograph.command.Command.Rejoin;
+import io.heliograph.command.Command.ReleaseFailovers;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
@@ -35,6 +37,7 @@ import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FormatLevel;
@@ -42,6 +45,7 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
@@ -195,6 +199,9 @@ public final class StateMachine {
             case ACKNOWLEDGE -> acknowledge(now, (Acknowledge) command);
             case REJOIN -> rejoin(now, (Rejoin) command);
             case DECLARE_STOPPED -> declareStopped(now, (DeclareStopped) command);
+            case RELEASE_FAILOVERS -> release(now, (ReleaseFailovers) command);
+            case RECORD_LOSS -> withoutKeys(
+                    now.history().recordLoss(((RecordLoss) command).revision(), ((RecordLoss) command).loss()));
             case PAUSE -> pause(now, (Pause) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> remove(
@@ -485,19 +492,67 @@ public final class StateMachine {
                             && now.pausedUntil(known.get()) <= command.decidedAt()
                             && !isRestricted(known.get(), reparent, false, command.decidedAt());
                 };
-        if (!isAllowed) {
+        // a hook acts on the old master's address, which a caller who may only publish can have chosen
+        boolean isOfMonitoredMaster =
+                known.get().monitoring().orElseThrow().servers().contains(reparent.from());
+        FailoverLimit limit = command.limit();
+        if (!isAllowed
+                || !isOfMonitoredMaster
+                || (limit != null && now.recentFailovers().holds(known.get(), limit, command.decidedAt()))) {
             return concurrentChange(command.alias());
         }
-        Step started = new Step(command.decidedAt(), Step.Type.STARTED, reparent.reason());
-        RegisteredCluster cluster = begin(known.get(), reparent.with(List.of(started)), index, by);
+        Reparent started = reparent.with(List.of(new Step(command.decidedAt(), Step.Type.STARTED, reparent.reason())));
+        RegisteredCluster cluster = begin(
+                known.get(),
+                limit == null ? started : count(now, known.get(), started, limit, command.decidedAt()),
+                index,
+                by);
         now.clusters().put(cluster);
-        return reparent.isFailover() && !reparent.progress().needsPreFailover()
+        return reparent.isFailover() && !reparent.has(Fact.NEEDS_PRE_FAILOVER)
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
 
-    /** The new version voids every decision of the reconciler that is not committed yet, such as to let the master commit alone. */
+    /** Counts a failover towards the limit. Returns a lossless one without its fence hook, if that would exceed the limit. */
+    private static Reparent count(
+            ReplicatedState now, RegisteredCluster cluster, Reparent failover, FailoverLimit limit, long time) {
+        RecentFailovers recent = now.recentFailovers();
+        if (cluster.policy().isAsynchronous()) {
+            now.setRecentFailovers(recent.withLossy(cluster.alias(), limit, time));
+        } else if (failover.has(Fact.NEEDS_FENCE) && recent.allowsOptionalFence(limit, time)) {
+            now.setRecentFailovers(recent.withLossless(limit, time));
+        } else if (failover.has(Fact.NEEDS_FENCE)) {
+            return failover.with(Fact.SKIPS_FENCE)
+                    .with(
+                            List.of(
+                                    new Step(
+                                            time,
+                                            Step.Type.HOOK,
+                                            "fence skipped: the group's failover limit is reached, and semi-sync fences the old master")));
+        }
+        return failover;
+    }
+
+    private static CommandResult release(ReplicatedState now, ReleaseFailovers command) {
+        now.setRecentFailovers(now.recentFailovers().withReleased(command.aliases(), command.decidedAt()));
+        return withoutKeys(!command.aliases().isEmpty());
+    }
+
+    /** The new version of the roles voids every decision of the reconciler that is not committed yet, such as to let the master commit alone. */
     private static RegisteredCluster begin(RegisteredCluster cluster, Reparent reparent, long index, String by) {
+        // the semi-sync set can have changed since the proposer read it
+        Reparent current = cluster.policy().isLossless() ? reparent.with(cluster.semiSync()) : reparent;
+        Reparent begun = current.begun(index, by, cluster.reparentOrNull(), cluster.unfinishedMasters());
+        boolean awaitsVeto = begun.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                && begun.has(Fact.NEEDS_PRE_FAILOVER)
+                && !cluster.isChangingMaster();
+        return awaitsVeto
+                ? cluster.withRoles(cluster.roles()).withReparent(begun)
+                : withThreadsToRestart(cluster, begun).withReparent(begun.with(Fact.UNDER_WAY));
+    }
+
+    /** Records the replication threads that a reparent is about to stop. */
+    private static RegisteredCluster withThreadsToRestart(RegisteredCluster cluster, Reparent reparent) {
         RoleState roles = cluster.roles();
         for (HostPort server : reparent.baseline().runningReceivers()) {
             roles = roles.with(server, Flag.START_RECEIVER);
@@ -505,11 +560,8 @@ public final class StateMachine {
         for (HostPort server : reparent.baseline().runningAppliers()) {
             roles = roles.with(server, Flag.START_APPLIER);
         }
-        // the semi-sync set can have changed since the proposer read it
-        Reparent current = cluster.policy().isLossless() ? reparent.with(cluster.semiSync()) : reparent;
         return cluster.withRoles(
-                        roles.retaining(cluster.monitoring().orElseThrow().servers()))
-                .withReparent(current.begun(index, by, cluster.reparentOrNull(), cluster.unfinishedMasters()));
+                roles.retaining(cluster.monitoring().orElseThrow().servers()));
     }
 
     private CommandResult promoteMaster(ReplicatedState now, long index, PromoteMaster command) {
@@ -594,7 +646,12 @@ public final class StateMachine {
             boolean isNext = current.phase() == Reparent.Phase.PROMOTING
                     ? command.phase() == Reparent.Phase.REPOINTING
                     : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;
-            record(now, cluster, (isNext ? current.in(command.phase()) : current).with(command.steps()));
+            boolean getsUnderWay =
+                    current.has(Fact.UNDER_WAY) && !reparentOf(cluster).has(Fact.UNDER_WAY);
+            record(
+                    now,
+                    getsUnderWay ? withThreadsToRestart(cluster, current) : cluster,
+                    (isNext ? current.in(command.phase()) : current).with(command.steps()));
         });
         return withoutKeys(known.isPresent());
     }
@@ -698,21 +755,41 @@ public final class StateMachine {
             List<KnownServer> others = monitoring.known().stream()
                     .filter(each -> !each.server().equals(command.server()))
                     .toList();
-            return cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
+            RegisteredCluster accepted = cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
+            return cluster.roles().has(command.server(), Flag.MAY_HAVE_DIVERGED)
+                    ? accepted.withRoles(cluster.roles().without(command.server(), Flag.MAY_HAVE_DIVERGED))
+                    : accepted;
         });
     }
 
     private static CommandResult pause(ReplicatedState now, Pause command) {
         if (command.alias().isEmpty()) {
             now.setPausedUntil(command.until() > command.decidedAt() ? command.until() : 0);
+            now.clusters().monitored().stream()
+                    .filter(cluster -> isStoppedBy(command, cluster))
+                    .toList()
+                    .forEach(cluster -> now.clusters().put(stopped(cluster, command)));
             return withoutKeys(true);
         }
         FailoverRestrictions.Pause pause =
                 new FailoverRestrictions.Pause(command.server(), command.until(), command.reason());
         return update(
-                now,
-                command.alias(),
-                cluster -> cluster.withRestrictions(cluster.restrictions().with(pause, command.decidedAt())));
+                now, command.alias(), cluster -> (isStoppedBy(command, cluster) ? stopped(cluster, command) : cluster)
+                        .withRestrictions(cluster.restrictions().with(pause, command.decidedAt())));
+    }
+
+    private static boolean isStoppedBy(Pause pause, RegisteredCluster cluster) {
+        return pause.server() == null
+                && pause.until() > pause.decidedAt()
+                && cluster.isDemoting()
+                && !reparentOf(cluster).has(Fact.UNDER_WAY);
+    }
+
+    /** Starts no cooldown: if the master is still dead after the pause, a new failover begins. */
+    private static RegisteredCluster stopped(RegisteredCluster cluster, Pause pause) {
+        String reason = "stopped by a pause, before it had changed anything";
+        Reparent failover = reparentOf(cluster).with(List.of(new Step(pause.decidedAt(), Step.Type.ABORTED, reason)));
+        return cluster.withReparent(failover.promoting(failover.from(), reason).in(Reparent.Phase.DONE));
     }
 
     /** Changes a monitored cluster without publishing anything. */
@@ -801,7 +878,8 @@ public final class StateMachine {
                             revision,
                             command.decidedAt(),
                             by,
-                            reparent == null ? List.of() : reparent.timeline()));
+                            reparent == null ? List.of() : reparent.timeline(),
+                            null));
         }
         // after adding the history entry, because delivery looks it up
         listener.changed(heads);

@@ -71,7 +71,10 @@ final class Commands {
                     List.of(IPV4.address()),
                     List.of(IPV4.address(), IPV6.address()),
                     "0-1:1-9"),
-            new Reparent.Progress(true, false, "failed", new Reparent.Wait("hook-veto", IPV4.address(), "why", "run")),
+            new Reparent.Progress(
+                    Set.of(Reparent.Fact.values()),
+                    "failed",
+                    new Reparent.Wait("hook-veto", IPV4.address(), "why", "run")),
             "db1 is off",
             "alice",
             List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
@@ -148,7 +151,13 @@ final class Commands {
         examples.put("command-record-notified", new RecordNotified(1_099_511_627_778L));
         examples.put(
                 "command-begin-reparent",
-                new BeginReparent("orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L));
+                new BeginReparent("orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT));
+        examples.put(
+                "command-release-failovers",
+                new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
+        examples.put(
+                "command-record-loss",
+                new Command.RecordLoss(1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
         examples.put(
                 "command-promote-master",
                 new PromoteMaster(
@@ -185,6 +194,7 @@ final class Commands {
                         new SemiSync(servers, servers.size(), number),
                         number % 2 == 0,
                         number,
+                        number % 3 == 0,
                         servers,
                         new FailoverPolicy.Timing(number + 1, number + 2)),
                 new Placement(dataCentres, servers, true));
@@ -237,7 +247,10 @@ final class Commands {
                                 text),
                         number % 2 == 0
                                 ? Reparent.Progress.NONE
-                                : new Reparent.Progress(false, true, text, new Reparent.Wait(text, null, text, text)),
+                                : new Reparent.Progress(
+                                        Set.of(Reparent.Fact.FENCE_SUCCEEDED),
+                                        text,
+                                        new Reparent.Wait(text, null, text, text)),
                         text,
                         text,
                         List.of(new Step(number, Step.Type.STARTED, text))));
@@ -249,48 +262,66 @@ final class Commands {
                         each.id(),
                         protection,
                         Map.of(each.from(), new RoleState.Server(each.reason(), flags, each.earlierMasters()))));
-        return Map.of(
-                Pause.class,
-                Combinators.combine(
-                                names(),
-                                addresses().injectNull(0.5),
-                                Arbitraries.longs(),
-                                Arbitraries.longs(),
-                                text().ofMaxLength(60))
-                        .as(Pause::new),
-                Acknowledge.class,
-                Combinators.combine(names(), addresses().injectNull(0.5)).as(Acknowledge::new),
-                BeginReparent.class,
-                Combinators.combine(names(), Arbitraries.longs(), reparents, Arbitraries.longs())
-                        .as(BeginReparent::new),
-                PromoteMaster.class,
-                Combinators.combine(
-                                Arbitraries.longs(),
-                                setMasters(),
-                                roles,
-                                Arbitraries.of(true, false),
-                                reparents.map(Reparent::timeline))
-                        .as(PromoteMaster::new),
-                Command.DeclareCluster.class,
-                names().map(Command.DeclareCluster::new),
-                Command.Rejoin.class,
-                Combinators.combine(names(), addresses(), addresses()).as(Command.Rejoin::new),
-                Command.DeclareStopped.class,
-                Combinators.combine(names(), addresses()).as(Command.DeclareStopped::new),
-                AdvanceReparent.class,
-                Combinators.combine(names(), reparents)
-                        .as((alias, each) ->
-                                new AdvanceReparent(alias, each.id(), each.phase(), each.progress(), each.timeline())),
-                AbortReparent.class,
-                Combinators.combine(
-                                names(),
-                                reparents
-                                        .map(each -> new AbortReparent.Expected(each.id(), each.phase()))
-                                        .injectNull(0.5),
-                                Arbitraries.longs())
-                        .as(AbortReparent::new),
-                SetRoleState.class,
-                Combinators.combine(names(), Arbitraries.longs(), roles).as(SetRoleState::new));
+        return Map.ofEntries(
+                Map.entry(
+                        Pause.class,
+                        Combinators.combine(
+                                        names(),
+                                        addresses().injectNull(0.5),
+                                        Arbitraries.longs(),
+                                        Arbitraries.longs(),
+                                        text().ofMaxLength(60))
+                                .as(Pause::new)),
+                Map.entry(
+                        Acknowledge.class,
+                        Combinators.combine(names(), addresses().injectNull(0.5))
+                                .as(Acknowledge::new)),
+                Map.entry(
+                        BeginReparent.class,
+                        Combinators.combine(names(), Arbitraries.longs(), reparents, Arbitraries.longs())
+                                .as(BeginReparent::new)),
+                Map.entry(
+                        PromoteMaster.class,
+                        Combinators.combine(
+                                        Arbitraries.longs(),
+                                        setMasters(),
+                                        roles,
+                                        Arbitraries.of(true, false),
+                                        reparents.map(Reparent::timeline))
+                                .as(PromoteMaster::new)),
+                Map.entry(
+                        Command.ReleaseFailovers.class,
+                        Combinators.combine(names().list().ofMaxSize(3), Arbitraries.longs())
+                                .as(Command.ReleaseFailovers::new)),
+                Map.entry(
+                        Command.RecordLoss.class,
+                        Combinators.combine(Arbitraries.longs(), names())
+                                .as((number, gtids) -> new Command.RecordLoss(
+                                        number, new MeasuredLoss(gtids, number, number % 2 == 0)))),
+                Map.entry(Command.DeclareCluster.class, names().map(Command.DeclareCluster::new)),
+                Map.entry(
+                        Command.Rejoin.class,
+                        Combinators.combine(names(), addresses(), addresses()).as(Command.Rejoin::new)),
+                Map.entry(
+                        Command.DeclareStopped.class,
+                        Combinators.combine(names(), addresses()).as(Command.DeclareStopped::new)),
+                Map.entry(
+                        AdvanceReparent.class,
+                        Combinators.combine(names(), reparents)
+                                .as((alias, each) -> new AdvanceReparent(
+                                        alias, each.id(), each.phase(), each.progress(), each.timeline()))),
+                Map.entry(
+                        AbortReparent.class,
+                        Combinators.combine(
+                                        names(),
+                                        reparents
+                                                .map(each -> new AbortReparent.Expected(each.id(), each.phase()))
+                                                .injectNull(0.5),
+                                        Arbitraries.longs())
+                                .as(AbortReparent::new)),
+                Map.entry(
+                        SetRoleState.class,
+                        Combinators.combine(names(), Arbitraries.longs(), roles).as(SetRoleState::new)));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofMonitoring() {

@@ -71,6 +71,7 @@ class SnapshotCodecTest {
                 semiSync,
                 true,
                 5_000,
+                true,
                 List.of(from),
                 new FailoverPolicy.Timing(30_000, 600_000));
         Placement placement = new Placement(Map.of(replica, "dc2", from, "dc1"), List.of(replica), true);

@@ -9,8 +9,10 @@ import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.Pause;
 import io.heliograph.command.Command.PromoteMaster;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
@@ -428,12 +430,12 @@ class StateMachineReparentTest {
 
     @Test
     void when_the_timeline_drops_steps_then_the_failover_still_needs_its_hook() {
-        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Progress.NEEDS_PRE_FAILOVER);
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Fact.NEEDS_PRE_FAILOVER);
         m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
 
         IntStream.range(0, 150).forEach(i -> advance(Phase.DEMOTING, new Step(i, Step.Type.HOOK, "failure " + i)));
 
-        assertThat(reparent().progress().needsPreFailover()).isTrue();
+        assertThat(reparent().has(Reparent.Fact.NEEDS_PRE_FAILOVER)).isTrue();
     }
 
     @Test
@@ -672,7 +674,7 @@ class StateMachineReparentTest {
 
     @Test
     void when_a_hook_may_veto_a_failover_then_the_keys_are_blanked_only_by_a_later_command() {
-        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Progress.NEEDS_PRE_FAILOVER);
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Fact.NEEDS_PRE_FAILOVER);
         m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
         assertThat(m.machine.state().isBlank(cluster())).isFalse();
 
@@ -680,5 +682,81 @@ class StateMachineReparentTest {
 
         assertThat(m.machine.state().isBlank(cluster())).isTrue();
         assertThat(cluster().isDemoting()).isTrue();
+    }
+
+    @Test
+    void when_the_published_master_is_not_monitored_then_not_even_a_forced_failover_begins() {
+        m.done(Machine.publish("orders", "db3:3306"));
+
+        assertThat(begin(Kind.FORCED_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+    }
+
+    // ---- the failover limit
+
+    /** Adds an asynchronous cluster if necessary. Returns whether its failover has begun, with a limit of two in 100 ms. */
+    private boolean beginLossy(String alias, long time) {
+        if (m.machine.state().clusters().get(alias).isEmpty()) {
+            m.register(alias, "db1:3306");
+            m.done(m.configure(
+                    alias,
+                    new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2))
+                            .withPolicy(FailoverPolicy.asynchronous(5_000, List.of()))));
+        }
+        long revision =
+                m.machine.state().clusters().get(alias).orElseThrow().revision().value();
+        Reparent failover = reparent(Kind.AUTOMATIC_FAILOVER).with(Reparent.Fact.NEEDS_PRE_FAILOVER);
+        return m.apply(new BeginReparent(alias, revision, failover, time, new FailoverLimit(2, 100)))
+                instanceof CommandResult.Done;
+    }
+
+    @Test
+    void when_the_limit_is_reached_then_a_failover_waits_until_the_oldest_leaves_the_period_also_after_a_snapshot() {
+        assertThat(List.of(beginLossy("a", 0), beginLossy("b", 50))).containsOnly(true);
+        m.machine.restore(m.machine.snapshot());
+
+        assertThat(List.of(beginLossy("c", 99), beginLossy("c", 100), beginLossy("d", 149)))
+                .containsExactly(false, true, false);
+    }
+
+    @Test
+    void when_failovers_are_released_then_all_of_them_begin_and_no_other() {
+        beginLossy("a", 0);
+        beginLossy("b", 0);
+
+        m.done(new Command.ReleaseFailovers(List.of("c", "d", "e"), 1));
+        m.machine.restore(m.machine.snapshot());
+
+        assertThat(List.of("c", "d", "f", "e"))
+                .filteredOn(alias -> beginLossy(alias, 2))
+                .containsExactly("c", "d", "e");
+    }
+
+    @Test
+    void when_all_clusters_are_paused_then_only_the_failovers_that_are_under_way_continue() {
+        beginLossy("a", 0);
+        beginLossy("b", 0);
+        long id = m.machine.state().lastIndex();
+        m.done(new AdvanceReparent("b", id, Phase.DEMOTING, Reparent.Progress.of(Reparent.Fact.UNDER_WAY), List.of()));
+
+        m.done(new Command.Pause("", null, 1_000, 1, ""));
+
+        assertThat(m.machine.state().clusters().all())
+                .filteredOn(RegisteredCluster::isReparenting)
+                .extracting(RegisteredCluster::alias)
+                .containsExactly("b");
+    }
+
+    @Test
+    void when_a_loss_is_recorded_then_its_history_entry_keeps_it_through_later_steps_and_a_snapshot() {
+        runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
+        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true);
+
+        m.done(new Command.RecordLoss(cluster().revision().value(), loss));
+        advance(Phase.DONE);
+        m.machine.restore(m.machine.snapshot());
+
+        assertThat(m.machine.state().history().all())
+                .extracting(MasterChange::loss)
+                .containsExactly(loss);
     }
 }

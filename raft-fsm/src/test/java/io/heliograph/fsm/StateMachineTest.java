@@ -103,7 +103,8 @@ class StateMachineTest {
                         revision(2),
                         1234,
                         "",
-                        List.of()));
+                        List.of(),
+                        null));
         assertThat(m.events)
                 .containsExactly("changed mysql/master/orders 1", "changed mysql/master/orders 2", "masterChanged 2");
     }

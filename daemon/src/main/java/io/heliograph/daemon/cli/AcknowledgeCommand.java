@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.daemon.cli.terminal.CliException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -8,16 +9,22 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph acknowledge}. */
 @Command(
         name = "acknowledge",
-        description = "End the cooldown that follows an automatic failover.",
+        description = "End a cooldown, accept a changed or stopped server, or release waiting failovers.",
         footer = {
             "heliograph acknowledge orders",
             "heliograph acknowledge orders --server db1:3306",
-            "heliograph acknowledge orders --stopped db3:3306"
+            "heliograph acknowledge orders --stopped db3:3306",
+            "heliograph acknowledge --failover-limit"
         })
 final class AcknowledgeCommand extends WriteCommand {
 
-    @Parameters(paramLabel = "ALIAS", description = ALIAS)
+    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = ALIAS)
     String alias = "";
+
+    @Option(
+            names = "--failover-limit",
+            description = "Without an alias: start all failovers that wait for the group's limit.")
+    boolean failoverLimit;
 
     @Option(
             names = "--server",
@@ -38,6 +45,12 @@ final class AcknowledgeCommand extends WriteCommand {
 
     @Override
     public Integer call() {
+        if (failoverLimit ? !alias.isEmpty() || server != null || stopped != null : alias.isEmpty()) {
+            throw CliException.usage("give either an alias, or only --failover-limit");
+        }
+        if (failoverLimit) {
+            return write("POST", "/v1/failover-limit/release", "{}");
+        }
         return write(
                 "POST",
                 ClusterCommand.path(alias) + "/acknowledge",

@@ -66,11 +66,20 @@ final class ClusterConfigureCommand extends WriteCommand {
     Boolean strict;
 
     @Option(
+            names = "--self-fencing",
+            negatable = true,
+            description =
+                    "With --max-data-loss: a node that is cut off together with the master makes it read-only. That limits the loss, but can stop"
+                            + " the writes of a healthy master. Off by default.")
+    @Nullable
+    Boolean selfFencing;
+
+    @Option(
             names = "--max-data-loss",
             paramLabel = "TIME|none",
             description =
-                    "With asynchronous replication, an automatic failover may lose the writes of at most this time,"
-                            + " 3s to 50s. With none, semi-synchronous replication must prove that nothing is lost.")
+                    "With asynchronous replication, an automatic failover promotes a replica only if it lacked at most this much when the master was last seen,"
+                            + " 3s to 50s. A master that is only cut off loses more, until it is fenced. With none, semi-synchronous replication must prove that nothing is lost.")
     @Nullable
     String maxDataLoss;
 
@@ -129,6 +138,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("kind", kind)
                 .put("autoFailover", autoFailover)
                 .put("strict", strict)
+                .put("selfFencing", selfFencing)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
                 .put("failoverDelay", failoverDelay)
                 .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)

@@ -38,6 +38,7 @@ final class ClusterText {
         boolean isAutomatic = monitoring.path("autoFailover").asBoolean();
         lines.add("automatic failover: " + (isAutomatic ? "on" : "off")
                 + (monitoring.path("strict").asBoolean() ? ", strict" : "")
+                + (monitoring.path("selfFencing").asBoolean() ? ", self-fencing" : "")
                 + (isUnprotected(monitoring) ? ", unprotected" : "")
                 + until(", paused", monitoring.path("pausedUntil"))
                 + until(", in cooldown", monitoring.path("cooldownUntil")));
@@ -76,7 +77,7 @@ final class ClusterText {
                 + (readiness.path("ready").asBoolean()
                         ? "ready; would promote " + readiness.path("candidate").asText()
                                 + suffix(", ", readiness.path("reason")) + "; worst-case data loss: "
-                                + (loss.asLong() == 0 ? "none" : seconds(loss))
+                                + (loss.isNull() ? "unbounded" : loss.asLong() == 0 ? "none" : seconds(loss))
                         : "blocked"));
         readiness.path("warnings").forEach(warning -> lines.add("  - warning: " + warning.asText()));
         blockers(readiness).forEach(blocker -> lines.add("  - " + blocker));

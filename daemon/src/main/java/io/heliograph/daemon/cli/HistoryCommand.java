@@ -61,6 +61,11 @@ final class HistoryCommand extends ClientCommand {
                     // the first line is the heading
                     ClusterText.timeline(found.path(row - 1)).forEach(this::printLine);
                     ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));
+                } else if (found.path(row - 1).at("/measuredLoss/count").asLong() > 0) {
+                    JsonNode loss = found.path(row - 1).path("measuredLoss");
+                    printLine("  transactions left on the old master: "
+                            + loss.path("count").asLong() + " ("
+                            + loss.path("gtids").asText() + ")");
                 }
             }
         });

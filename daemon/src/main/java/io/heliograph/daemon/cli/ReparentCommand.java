@@ -125,8 +125,9 @@ abstract class ReparentCommand extends ClientCommand {
         }
         long lost = response.path("lostTransactions").asLong();
         if (lost > 0 && !response.hasNonNull("dataLoss")) {
-            printLine("at least " + lost + (lost == 1 ? " transaction exists" : " transactions exist")
-                    + " only on the dead master and " + (isDryRun ? "would be" : lost == 1 ? "is" : "are") + " lost");
+            printLine("at least " + lost + (lost == 1 ? " transaction" : " transactions")
+                    + " of the master or another replica that the candidate lacks "
+                    + (isDryRun ? "would be" : lost == 1 ? "is" : "are") + " lost");
         }
         if (!isDryRun && !response.path("reason").asText("").isEmpty()) {
             // the reason of a failover ends with its data loss, which has its own line
@@ -187,6 +188,11 @@ abstract class ReparentCommand extends ClientCommand {
         @Option(names = "--force", description = "Proceed despite the blockers that --dry-run marks with --force.")
         boolean force;
 
+        @Option(
+                names = "--skip-hooks",
+                description = "With --force: run no hook, and kill one that is running. Fence the old master yourself.")
+        boolean skipHooks;
+
         @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
         boolean yes;
 
@@ -227,7 +233,7 @@ abstract class ReparentCommand extends ClientCommand {
 
         @Override
         RequestBody addOverrides(RequestBody body) {
-            return body.flag("force", force).put("maxLostTransactions", confirmedLoss);
+            return body.flag("force", force).flag("skipHooks", skipHooks).put("maxLostTransactions", confirmedLoss);
         }
     }
 }

@@ -158,6 +158,8 @@ final class Binder {
     private static Object convert(Section block, String name, Key key, Class<?> type, String text) {
         if (type == Duration.class) {
             return duration(text, key.range().split(" to "));
+        } else if (type == int.class) {
+            return number(text, key.range().split(" to "));
         } else if (type.isEnum()) {
             return type.getEnumConstants()[wordsOf(type).indexOf(text)];
         } else if (type == boolean.class) {
@@ -267,5 +269,15 @@ final class Binder {
 
     static String nameOf(Class<?> type, Class<?> sealed) {
         return type.getSimpleName().replace(sealed.getSimpleName(), "").toLowerCase(Locale.ROOT);
+    }
+
+    private static int number(String text, String[] range) {
+        if (!text.matches("\\d{1,9}")
+                || Integer.parseInt(text) < Integer.parseInt(range[0])
+                || Integer.parseInt(text) > Integer.parseInt(range[1])) {
+            throw new IllegalArgumentException(
+                    "should be a number from " + range[0] + " to " + range[1] + ", not '" + text + "'");
+        }
+        return Integer.parseInt(text);
     }
 }

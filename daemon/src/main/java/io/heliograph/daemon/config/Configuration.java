@@ -1,5 +1,6 @@
 package io.heliograph.daemon.config;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.daemon.layout.ServiceTemplate;
@@ -71,7 +72,7 @@ public record Configuration(
      * @param id Id of this node; must be listed in `raft.members`.
      * @param dataDir Directory of the Raft log, the snapshots and the internal store. Only one process can use it.
      * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`, for self-fencing
-     *     ([failover.md](../how-to/failover.md#self-fencing)). The node's id if unset.
+     *     ([failover.md](../how-to/fencing.md#self-fencing)). The node's id if unset.
      */
     public record Node(
             @Key(type = Key.NAME) String id,
@@ -215,17 +216,20 @@ public record Configuration(
      * Programs that the leader runs in each switchover and failover ([hooks.md](../how-to/hooks.md)). Set the same on every node.
      *
      * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is forced.
+     * @param fence Runs in a failover. Exit code 0 means that the old master is stopped or isolated. A failure blocks a failover that may lose
+     *     data.
      * @param prePromote Runs after the old master is fenced. A failure rolls a switchover back, and blocks a failover.
      * @param postPromote Runs after a master has become writable, also after a rollback. A failure is only recorded.
      * @param timeout A hook that runs longer is killed, and has failed.
      */
     public record Hooks(
             @Key @Nullable Path preFailover,
+            @Key @Nullable Path fence,
             @Key @Nullable Path prePromote,
             @Key @Nullable Path postPromote,
             @Key(fallback = "30s", range = "1s to 600s") Duration timeout) {
         /** No hooks. */
-        public static final Hooks NONE = new Hooks(null, null, null, Duration.ofSeconds(30));
+        public static final Hooks NONE = new Hooks(null, null, null, null, Duration.ofSeconds(30));
     }
 
     /** Payload format of a webhook. */
@@ -247,24 +251,39 @@ public record Configuration(
      *     if there are hundreds.
      * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing to it
      *     ([topology.md](topology.md#a-dead-master)). Never if unset.
+     * @param failoverLimit At most this many automatic failovers that may lose data start in the group in any `failover-limit-period`
+     *     ([fencing.md](../how-to/fencing.md#limit-simultaneous-failovers)). The leader's value applies.
+     * @param failoverLimitPeriod The period of `failover-limit`.
      */
     public record Topology(
             @Key(fallback = "5s", range = "1s to 60s") Duration interval,
             @Key(range = "1s to 86400s") Duration blankAfter,
+            @Key(fallback = "10", range = "1 to 100000") int failoverLimit,
+            @Key(fallback = "600s", range = "10s to 86400s") Duration failoverLimitPeriod,
             @Key(reload = true) @Nullable DatabaseLoginFiles mysql,
             @Key(reload = true) @Nullable DatabaseLoginFiles postgresql,
             @Key(reload = true, block = AdminLogin.class) @Nullable UserLogin admin,
             @Key(reload = true, block = ReplicationLogin.class) @Nullable UserLogin replication,
             @Key(reload = true) Map<String, ClusterLogins> clusters) {
         /** Monitors nothing. */
-        public static final Topology NONE =
-                new Topology(Duration.ofSeconds(5), Duration.ZERO, null, null, null, null, Map.of());
+        public static final Topology NONE = new Topology(
+                Duration.ofSeconds(5),
+                Duration.ZERO,
+                FailoverLimit.DEFAULT.count(),
+                Duration.ofMillis(FailoverLimit.DEFAULT.periodMillis()),
+                null,
+                null,
+                null,
+                null,
+                Map.of());
 
         /** Whether all logins are equal, apart from the content of their files. */
         public boolean hasSameLogins(Topology other) {
             return equals(new Topology(
                     interval,
                     blankAfter,
+                    failoverLimit,
+                    failoverLimitPeriod,
                     other.mysql,
                     other.postgresql,
                     other.admin,

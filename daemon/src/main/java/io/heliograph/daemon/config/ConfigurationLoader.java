@@ -301,6 +301,7 @@ public final class ConfigurationLoader {
 
     private Hooks check(Hooks hooks, Section at) {
         checkProgram(at, "pre-failover", hooks.preFailover());
+        checkProgram(at, "fence", hooks.fence());
         checkProgram(at, "pre-promote", hooks.prePromote());
         checkProgram(at, "post-promote", hooks.postPromote());
         return hooks;

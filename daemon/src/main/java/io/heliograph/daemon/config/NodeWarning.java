@@ -3,7 +3,7 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files, stores or name resolution, or with its notifications. The node works, but its next start, the next failover or the
+ * A problem that a node finds in its own files, stores or name resolution, or with its notifications or probes. The node works, but its next start, the next failover or the
  * next alert can fail.
  *
  * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
@@ -20,7 +20,8 @@ public record NodeWarning(Kind kind, String reason, String command) {
         CERTIFICATE_EXPIRES,
         CONFIGURATION_CHANGED,
         DNS_MISMATCH,
-        NOTIFICATIONS_FAILING;
+        NOTIFICATIONS_FAILING,
+        PROBES_LATE;
 
         /** Name in the API, in metrics and in notifications. */
         public String text() {

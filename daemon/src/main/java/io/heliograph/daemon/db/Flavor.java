@@ -113,7 +113,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract String sourceKeyword();
 
     /** {@code slave} or {@code replica}, as in the statements and status columns of replication. */
-    abstract String replicaKeyword();
+    public abstract String replicaKeyword();
 
     /** The variable that stops as many writers as this flavor can. */
     public abstract String readOnlyVariable();

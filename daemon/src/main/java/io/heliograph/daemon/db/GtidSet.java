@@ -103,6 +103,21 @@ public final class GtidSet {
         return new GtidSet(rest, null);
     }
 
+    /** MariaDB's origins share the sequence numbers of their domain. Leaves each only those after the preceding origin, and after {@code common}. */
+    GtidSet inSequenceAfter(GtidSet common) {
+        Map<String, Long> reached = common.lastByDomain();
+        Map<String, List<long[]>> own = new HashMap<>();
+        origins().entrySet().stream()
+                .sorted(Comparator.comparingLong(each -> last(each.getValue())))
+                .forEach(each -> {
+                    long last = last(each.getValue());
+                    long before = Objects.requireNonNullElse(reached.put(domainOf(each.getKey()), last), 0L);
+                    // without gtid_strict_mode, the numbers can be out of order
+                    own.put(each.getKey(), before < last ? List.of(new long[] {before + 1, last}) : each.getValue());
+                });
+        return new GtidSet(own, null);
+    }
+
     /** Whether this MariaDB position has, in each domain of the other one, at least its sequence number. */
     boolean hasReached(GtidSet other) {
         Map<String, Long> reached = lastByDomain();

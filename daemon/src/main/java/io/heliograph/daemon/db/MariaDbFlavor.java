@@ -96,7 +96,7 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
-    String replicaKeyword() {
+    public String replicaKeyword() {
         return "slave";
     }
 

@@ -103,7 +103,7 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    String replicaKeyword() {
+    public String replicaKeyword() {
         return "replica";
     }
 

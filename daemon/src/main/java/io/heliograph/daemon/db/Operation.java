@@ -17,8 +17,14 @@ public sealed interface Operation<T> {
      */
     record Demote() implements Operation<Boolean> {}
 
-    /** Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a semi-sync ACK. */
+    /** Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a semi-sync ACK. Fails if it still commits. */
     record Fence() implements Operation<Boolean> {}
+
+    /** Kills the clients of a read-only server, again and again for up to a second, while its GTID position moves. */
+    record DisconnectClients() implements Operation<Boolean> {}
+
+    /** Replaces the server's {@link Sign}. */
+    record SetSign(Sign sign) implements Operation<Boolean> {}
 
     /**
      * Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log otherwise.

@@ -71,6 +71,11 @@ public record ServerStatus(
     /** The key in {@link #settings} for the delay of a replica in seconds. */
     public static final String DELAY = "delay";
 
+    /** The keys in {@link #settings} for the {@link #sign} and the {@link #clockMillis}. */
+    public static final String SIGN = "sign";
+
+    public static final String CLOCK = "clock";
+
     /**
      * Clients whose writes hang on a reachable server.
      *
@@ -492,7 +497,8 @@ public record ServerStatus(
         return netTimeoutSeconds() > MAX_NET_TIMEOUT_SECONDS;
     }
 
-    int netTimeoutSeconds() {
+    /** How long, as a replica, it waits for a silent source. */
+    public int netTimeoutSeconds() {
         return Integer.parseInt(
                 settings.getOrDefault("slave_net_timeout", settings.getOrDefault("replica_net_timeout", "60")));
     }
@@ -504,6 +510,29 @@ public record ServerStatus(
     public GtidSet errantComparedTo(ServerStatus master) {
         GtidSet missing = retrieved().subtract(master.executed());
         return missing.subtract(missing.of(master.id()));
+    }
+
+    /**
+     * The transactions of an old master that the current one lacks. Unlike {@link #errantComparedTo}, its size is their number on MariaDB, too.
+     *
+     * @param seenEarlier what the old master is known to have had, and may have lost in a crash
+     */
+    public GtidSet lostComparedTo(ServerStatus master, GtidSet seenEarlier) {
+        GtidSet had = position.union(history).union(seenEarlier);
+        GtidSet missing = had.subtract(master.executed()).subtract(had.of(master.id));
+        return history.isEmpty() ? missing : missing.inSequenceAfter(had.subtract(missing));
+    }
+
+    /** {@link Sign#NONE} in a status that another node has probed. */
+    public Sign sign() {
+        String variable = settings.getOrDefault(SIGN, "");
+        return variable.isEmpty() ? Sign.NONE : Sign.parse(variable);
+    }
+
+    /** The server's clock when it ran the probe, in milliseconds since 1970; 0 if unknown. */
+    public long clockMillis() {
+        String millis = settings.getOrDefault(CLOCK, "");
+        return millis.matches("\\d{1,18}") ? Long.parseLong(millis) : 0;
     }
 
     /** The dialect and behaviour of a MySQL or MariaDB server. Only the node that has probed it knows its version. */

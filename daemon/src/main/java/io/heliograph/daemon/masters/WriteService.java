@@ -474,7 +474,7 @@ public final class WriteService {
      * @param server in maintenance; null for the cluster
      * @param time zero ends it
      */
-    public Command pauseCommand(String alias, @Nullable HostPort server, Duration time, String reason) {
+    public Command.Pause pauseCommand(String alias, @Nullable HostPort server, Duration time, String reason) {
         long now = clock.millis();
         return new Pause(alias, server, time.isZero() ? 0 : now + time.toMillis(), now, reason);
     }

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.notify;
 
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition.Severity;
@@ -22,7 +24,7 @@ public final class Problems {
     public static final Duration PAUSE = Duration.ofSeconds(3);
 
     /**
-     * @param type {@code cluster}, or {@code node} for a node or one of its stores
+     * @param type {@code cluster}, {@code group}, or {@code node} for a node or one of its stores
      * @param name such as {@code orders}, {@code dc1} or {@code dc1/consul}
      */
     public record Subject(String type, String name) {
@@ -118,6 +120,20 @@ public final class Problems {
                                 status.conditions().stream()
                                         .filter(each -> !each.equals(status.worst()))
                                         .toList())));
+        List<String> held = clusters.get().entrySet().stream()
+                .filter(each -> each.getValue().awaitsFailoverLimit())
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+        if (!held.isEmpty()) {
+            all.put(
+                    new Subject("group", "The group"),
+                    new Problem(
+                            "failover-limit",
+                            Severity.CRITICAL,
+                            "holds failovers back: " + ConditionText.heldByLimit(held),
+                            Commands.RELEASE_FAILOVERS));
+        }
         return all;
     }
 }

@@ -108,7 +108,7 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
       : readiness.ready
         ? html`<p>
               ${would} promote <code>${readiness.candidate}</code>${readiness.reason ? ": " + readiness.reason : ""}. Worst-case data loss:
-              ${readiness.worstCaseLossMillis ? duration(readiness.worstCaseLossMillis) : "none"}.
+              ${readiness.worstCaseLossMillis ? duration(readiness.worstCaseLossMillis) : readiness.worstCaseLossMillis === 0 ? "none" : "unbounded"}.
             </p>
             ${readiness.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`
         : html`${readiness.automatic ? nothing : html`<p>If it were on, it would be blocked by:</p>`}${blockers(readiness.blockers.map(withoutRepetition))}`}

@@ -103,7 +103,9 @@ final class KeyPage {
                     : value.isEnum() ? Binder.wordsOf(value) : List.of();
             String text = value == Duration.class
                     ? "duration, " + key.range()
-                    : !key.type().isEmpty() ? key.type() : value == Path.class ? "file" : "text";
+                    : value == int.class
+                            ? "number, " + key.range()
+                            : !key.type().isEmpty() ? key.type() : value == Path.class ? "file" : "text";
             add(
                     path + (isMap ? ".<name>" : ""),
                     text,

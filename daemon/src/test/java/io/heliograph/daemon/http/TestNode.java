@@ -2,6 +2,7 @@ package io.heliograph.daemon.http;
 
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Monitoring;
@@ -163,7 +164,8 @@ public final class TestNode implements AutoCloseable {
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         hooks,
-                        Patience.seconds(10)),
+                        Patience.seconds(10),
+                        FailoverLimit.DEFAULT),
                 new NamedServers(state.machine()::state),
                 cluster -> List.of(),
                 deliveryCheck::problems);

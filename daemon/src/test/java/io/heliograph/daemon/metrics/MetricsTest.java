@@ -62,7 +62,8 @@ class MetricsTest {
                 new Revision(revision),
                 time.toEpochMilli(),
                 by,
-                java.util.List.of());
+                java.util.List.of(),
+                null);
     }
 
     @Test
@@ -79,7 +80,7 @@ class MetricsTest {
         List<Step> timeline =
                 List.of(new Step(0, Step.Type.WRITES_STOPPED, ""), new Step(outageMillis, Step.Type.PROMOTED, ""));
         return new MasterChange(
-                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline);
+                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline, null);
     }
 
     @Test
@@ -100,7 +101,7 @@ class MetricsTest {
         Metrics metrics = new Metrics();
         Readiness blocked = new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.PAUSED, "")));
         Readiness ready =
-                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0, List.of());
+                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0L, List.of());
         metrics.watchLags(() -> Map.of("orders", Map.of(HostPort.parse("db2:1"), 7, HostPort.parse("db3:1"), -1)));
         metrics.watchTopology(
                 () -> Map.of(

@@ -265,7 +265,7 @@ class FailoverDecisionsIT extends ReparentFixture {
 
         awaitMaster(2);
         assertThat(query(2, "select count(*) from notes")).isEqualTo("0");
-        assertThat(dataLoss()).contains("before the failure may be lost");
+        assertThat(dataLoss()).containsPattern("at most ([6-9]|\\d\\d) s of writes are lost");
     }
 
     /** With init_rpl_role, crash recovery can truncate an acknowledged transaction. The new master has it under the old one's server_id. */
@@ -311,7 +311,7 @@ class FailoverDecisionsIT extends ReparentFixture {
     @Test
     void when_a_node_has_no_quorum_then_it_demotes_the_master_only_without_a_replica_and_a_leader_undoes_that()
             throws Exception {
-        enableAutoFailover(Map.of("maxDataLoss", "5s"));
+        enableAutoFailover(Map.of("maxDataLoss", "5s", "selfFencing", true));
         HeliographNode survivor = group.awaitLeader();
         List<HeliographNode> majority = group.others(survivor);
         majority.forEach(HeliographNode::pause);

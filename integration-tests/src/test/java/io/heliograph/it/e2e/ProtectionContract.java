@@ -487,4 +487,17 @@ abstract class ProtectionContract {
         return servers.replicaStatus(replica, "Replica_IO_Running") + " "
                 + servers.replicaStatus(replica, "Replica_SQL_Running");
     }
+
+    @Test
+    void when_a_removed_and_detached_server_is_added_again_then_it_rejoins_and_protects_the_cluster() throws Exception {
+        start();
+        servers.run(3, "stop replica", "reset replica all");
+        heliograph("cluster configure orders --remove-server " + servers.address(3));
+        awaitProtectionBy(2);
+
+        heliograph("cluster configure orders --server " + servers.address(3));
+        heliograph("rejoin orders " + servers.address(3));
+
+        awaitProtectionBy(2, 3);
+    }
 }

@@ -278,7 +278,8 @@ final class AdminSession implements AutoCloseable {
         } catch (IOException e) {
             throw new ServerError(
                     "",
-                    "commits are blocked: the disk may be full, or a backup may hold a lock (" + e.getMessage() + ")");
+                    "commits are blocked: they may wait for a semi-sync ACK, the disk may be full, or a backup may hold a lock ("
+                            + e.getMessage() + ")");
         }
         return refresh().executed();
     }

@@ -3,6 +3,8 @@ package io.heliograph.daemon.db.client;
 import static io.heliograph.daemon.db.client.AdminSession.STATEMENT_TIMEOUT;
 import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
 import java.time.Duration;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -33,6 +36,12 @@ final class Fencing {
 
     private static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
             + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
+
+    /** A busy application writes again within this time of being disconnected. The periodic probes find a slower one. */
+    private static final Duration RECONNECT_TIME = Duration.ofMillis(250);
+
+    private static final Duration DISCONNECT_INTERVAL = Duration.ofMillis(50);
+    private static final Duration DISCONNECT_TIME = Duration.ofMillis(800);
 
     private static final String LOCK_WAIT_TIMEOUT_ERROR = "1205";
 
@@ -121,6 +130,18 @@ final class Fencing {
      * successful, although no replica has them.
      */
     void fence() throws ServerError, IOException {
+        makeReadOnlyAndKillClients();
+        if (admin.flavor().canBypassReadOnly()) {
+            GtidSet fenced = admin.refresh().originated();
+            LockSupport.parkNanos(RECONNECT_TIME.toNanos());
+            if (!fenced.contains(admin.refresh().originated())) {
+                throw new ServerError(
+                        "", "a client with READ ONLY ADMIN still writes, although the server is read-only");
+            }
+        }
+    }
+
+    private void makeReadOnlyAndKillClients() throws ServerError, IOException {
         ServerSession locked = admin.session();
         admin.checkGuard();
         long begin = System.nanoTime();
@@ -152,6 +173,24 @@ final class Fencing {
                 }
             }
         }
+    }
+
+    /** Carries out {@link Operation.DisconnectClients}. */
+    void disconnectWhileWriting() throws ServerError, IOException {
+        long end = System.nanoTime() + DISCONNECT_TIME.toNanos();
+        GtidSet before;
+        do {
+            before = admin.last().position();
+            killClients(admin.session(), TIMEOUT);
+            LockSupport.parkNanos(DISCONNECT_INTERVAL.toNanos());
+        } while (System.nanoTime() < end && !admin.refresh().position().equals(before));
+    }
+
+    /** Keeps the operator's statements in the variable. Not logged, because a lease is renewed twice a second. */
+    void setSign(Sign sign) throws ServerError, IOException {
+        String variable = "init_" + admin.flavor().replicaKeyword();
+        admin.run("set global %s = concat('%s', regexp_replace(coalesce(@@global.%s, ''), '%s', ''))"
+                .formatted(variable, sign.comment(), variable, Sign.COMMENT.pattern()));
     }
 
     /** After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits. */
@@ -187,7 +226,7 @@ final class Fencing {
     }
 
     /**
-     * Kills all client connections. The leader of a group commit is killed admin.last(); otherwise MariaDB reports success to the rest of the
+     * Kills all client connections. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
      * group.
      * @return false if the time ran out first
      * @throws ServerError if it may not kill a client, after it has killed the others
@@ -219,7 +258,7 @@ final class Fencing {
             }
             killed += clients.size();
         } while (clients.size() == MAX_CLIENTS && System.nanoTime() < end);
-        LOG.info("{}: ended {} client connections", admin.address(), killed);
+        LOG.debug("{}: ended {} client connections", admin.address(), killed);
         return clients.size() < MAX_CLIENTS;
     }
 }

@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -164,15 +165,18 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. The server samples its process list for 1.2
-     * s, because heartbeat tools connect only briefly. Replicas, and connections that have been idle for five minutes, are ignored. Finds
+     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. Each is {@code USER@HOST (connection ID)}.
+     * Replicas, and connections that have been idle for five minutes, are ignored. Finds
      * none unless this node's user may read the privilege tables.
+     *
+     * @param sampling for how long the server samples its process list; heartbeat tools connect only briefly, once a second
      */
-    public synchronized List<String> privilegedClients() throws ServerError, IOException {
+    public synchronized List<String> privilegedClients(Duration sampling) throws ServerError, IOException {
         if (!admin.flavor().canBypassReadOnly()) {
             return List.of();
         }
-        admin.run("begin not atomic declare finish datetime(3) default sysdate(3) + interval 1200000 microsecond;"
+        admin.run("begin not atomic declare finish datetime(3) default sysdate(3) + interval "
+                + sampling.toMillis() * 1000 + " microsecond;"
                 + " set @found = '', @users = (select group_concat(distinct substring_index(substr(grantee, 2), '''@', 1))"
                 + " from information_schema.user_privileges where replace(privilege_type, '_', ' ') = 'READ ONLY ADMIN');"
                 + " while @users <> '' and sysdate(3) < finish do"

@@ -25,7 +25,9 @@ final class StatusQueries {
     /** MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which reveals restarts. */
     private static final String MYSQL_STATUS =
             """
-            select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account
+            select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
+                cast(@@timestamp * 1000 as unsigned) as clock /*M! , left(@@global.init_slave, 50) as sign */
+                /*!80026 , left(@@global.init_replica, 50) as sign */
             /*M! , @@global.gtid_current_pos as position,
                  concat_ws(',', @@global.gtid_binlog_state, @@global.gtid_slave_pos) as history,
                  (select unix_timestamp() - variable_value from information_schema.global_status
@@ -198,6 +200,8 @@ final class StatusQueries {
     private static Map<String, String> settings(Map<String, String> role) {
         Map<String, String> settings = new HashMap<>();
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
+        settings.put(ServerStatus.SIGN, role.getOrDefault("sign", ""));
+        settings.put(ServerStatus.CLOCK, role.getOrDefault("clock", ""));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
         for (String each : (role.getOrDefault("settings", "") + " " + role.getOrDefault("counters", "")).split(" ")) {
             int end = each.indexOf('=');

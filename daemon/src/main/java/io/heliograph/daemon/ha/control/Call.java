@@ -50,6 +50,9 @@ public sealed interface Call<R> {
     /** Lists the privileges that this node's user lacks, as a switchover's preflight check does. Takes no lock. */
     record ReadMissingPrivileges(HostPort server) implements Call<Outcome<MissingPrivileges>> {}
 
+    /** Lists the connected users that can write despite {@code read_only}. Takes no lock. */
+    record ReadPrivilegedUsers(HostPort server) implements Call<Outcome<List<String>>> {}
+
     /** Reads the transactions that a server has executed, but no longer has in its binary log. Takes no lock. */
     record ReadPurged(HostPort server) implements Call<Outcome<GtidSet>> {}
 

@@ -2,12 +2,14 @@ package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -25,14 +27,15 @@ import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.Assessment;
-import io.heliograph.daemon.ha.rules.Attempt;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.FailoverOffer;
+import io.heliograph.daemon.ha.rules.FencingOutlook;
 import io.heliograph.daemon.ha.rules.Isolation;
+import io.heliograph.daemon.ha.rules.LossMeasurement;
 import io.heliograph.daemon.ha.rules.Preflight;
 import io.heliograph.daemon.ha.rules.Ranking;
 import io.heliograph.daemon.ha.rules.Replicas;
@@ -46,8 +49,6 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -81,6 +82,7 @@ final class ClusterController {
     /** While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair. */
     private static final Duration AWAIT_REPAIR_INTERVAL = Duration.ofSeconds(5);
 
+    private static final int PROBES_PER_USERS_READ = 20;
     private static final Duration REPLICATION_LOGIN_INTERVAL = Duration.ofSeconds(30);
 
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
@@ -110,8 +112,13 @@ final class ClusterController {
         private final HostPort master;
         private final Evidence evidence;
         private final Streak deadStreak = new Streak();
-        /** The start of {@link #deadStreak}, as of the last round before a reparent. */
-        private @Nullable Moment deadSince;
+        /** See {@link Isolation#isRefusing}. */
+        private final Streak refusing = new Streak();
+
+        /** See {@link FencingOutlook#privilegedUsers}. */
+        private List<String> privilegedUsers = List.of();
+
+        private @Nullable Moment nextUsersRead;
 
         private @Nullable Sample<List<Report>> lastRound;
         /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
@@ -143,7 +150,7 @@ final class ClusterController {
     private final String alias;
     private final Context context;
     private final Probes probes;
-    private final Set<Hook> hooks;
+    private final Controller.Settings settings;
     private final HookSlot hookSlot;
     private final AdminLoop loop;
     private final LocalFence localFence;
@@ -163,7 +170,7 @@ final class ClusterController {
         this.alias = alias;
         this.context = context;
         this.probes = probes;
-        this.hooks = settings.hooks();
+        this.settings = settings;
         this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
         this.reconciler = new Reconciler(alias, context, loop);
@@ -181,6 +188,7 @@ final class ClusterController {
                 result.value()
                         .result()
                         .filter(status -> status.isWritable() && status.blockedWrites() == null)
+                        .filter(status -> !status.sign().equals(Sign.SELF_FENCED))
                         .ifPresent(status -> tenure(cluster).lastWritable = status);
             }
             if (server.equals(cluster.master().address())
@@ -189,8 +197,11 @@ final class ClusterController {
                 // the master can return, and die again, before the next monitoring round
                 tenure(cluster).deadStreak.observe(result, false);
             }
-            if (cluster.policy().maxDataLossMillis() > 0) {
-                observeForSelfFencing(cluster, server, result);
+            if (server.equals(cluster.master().address())
+                    && (result.value().state() == Outcome.State.OK
+                            || result.value().state() == Outcome.State.ERROR)) {
+                tenure(cluster).refusing.observe(result, false);
+                noteSelfFencing(cluster);
             }
             result.value().result().ifPresent(status -> reconciler
                     .memory()
@@ -201,6 +212,7 @@ final class ClusterController {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
                     testReplicationLogin(cluster);
+                    refreshPrivilegedUsers(cluster);
                 }
                 result.value().result().ifPresent(status -> {
                     observeForExclusion(cluster, server, status);
@@ -221,9 +233,7 @@ final class ClusterController {
             Tenure current = tenure(cluster);
             current.lastRound = reports;
             current.deadStreak.observe(reports, isMasterDead);
-            if (!cluster.isDemoting()) {
-                current.deadSince = current.deadStreak.since().orElse(null);
-            }
+            current.refusing.observe(reports, Isolation.isRefusing(cluster, context.contactOf(reports)));
             advance();
         });
     }
@@ -231,7 +241,7 @@ final class ClusterController {
     /** See {@link LocalFence#onRound}. */
     void onQuorumRound(NodeContact contact) {
         cluster().ifPresent(cluster -> localFence.onRound(cluster, contact));
-        if (localFence.isDue()) {
+        if (cluster().filter(SelfFence::appliesTo).isPresent()) {
             advance();
         }
     }
@@ -262,6 +272,7 @@ final class ClusterController {
         }
         ClusterView view = ownView(cluster);
         endLostProtection(cluster);
+        recordLoss(cluster, view, view);
         if (loop.isRunning()) {
             if (dueFailover(cluster, view).isPresent()) {
                 loop.hurry();
@@ -269,7 +280,13 @@ final class ClusterController {
         } else if (cluster.isReparenting()
                 || dueFailover(cluster, view).isPresent()
                 || reconciler.isDue(cluster, view)) {
+            // the first lease must not wait for a replica that has gone silent together with a node
+            boolean awaitsOnlyMaster = reconciler.renewsLease(cluster)
+                    && view.get(cluster.master().address()).writable()
+                    && !cluster.isReparenting();
             loop.start(view.servers().keySet().stream()
+                    .filter(server ->
+                            !awaitsOnlyMaster || server.equals(cluster.master().address()))
                     .filter(server ->
                             view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
                     .toList());
@@ -332,7 +349,7 @@ final class ClusterController {
             boolean isReachable = view.isReachable(cluster.master().address());
             List<Blocker> holds = holds(state);
             Reaction reaction = Reaction.NONE;
-            if (dueFailover(state, cluster, view, false).isPresent()) {
+            if (dueFailover(state, cluster, view).isPresent()) {
                 reaction = isReachable ? Reaction.REPROMOTION : Reaction.FAILOVER;
             } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {
                 reaction = Reaction.FAILOVER_AFTER_DELAY;
@@ -345,7 +362,7 @@ final class ClusterController {
         });
     }
 
-    /** See {@link Forecast#holds}. A pause holds only a failover that has not run its hook, which the leader reports in the log. */
+    /** See {@link Forecast#holds}.  */
     private List<Blocker> holds(ReplicatedState state) {
         RegisteredCluster cluster =
                 clusterIn(state).filter(RegisteredCluster::isDemoting).orElse(null);
@@ -353,22 +370,7 @@ final class ClusterController {
                 || Objects.requireNonNull(cluster.reparentOrNull()).kind() != Reparent.Kind.AUTOMATIC_FAILOVER) {
             return List.of();
         }
-        long millis = context.now().millis();
-        List<Blocker> holds = new ArrayList<>(Assessment.protectionOfMaster(cluster, millis));
-        waitingFor()
-                .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
-                .flatMap(blocker -> Assessment.pause(cluster, state.pausedUntil(cluster), millis))
-                .ifPresent(holds::add);
-        return holds;
-    }
-
-    /** What the running reparent waits for before its master is writable, on any node; empty if it makes progress, or there is none. */
-    private Optional<Blocker> waitingFor() {
-        return cluster()
-                .filter(RegisteredCluster::isChangingMaster)
-                .map(RegisteredCluster::reparentOrNull)
-                .map(reparent -> reparent.progress().waitingFor())
-                .map(Blocker::of);
+        return Assessment.protectionOfMaster(cluster, context.now().millis());
     }
 
     /** See {@link FailoverOffer#withAcceptedCommand}. */
@@ -418,44 +420,18 @@ final class ClusterController {
 
     // ---- self-fencing
 
-    private void observeForSelfFencing(
-            RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> result) {
-        Evidence evidence = tenure(cluster).evidence;
+    /** Call for each sign of life of the master. */
+    private void noteSelfFencing(RegisteredCluster cluster) {
         NodeContact contact = context.contact();
-        if (!server.equals(cluster.master().address())) {
-            evidence.observeReplica(server, Replicas.view(cluster, probes.report(alias)), result.received());
-        } else if (contact != null
-                && (result.value().state() == Outcome.State.OK || result.value().state() == Outcome.State.ERROR)) {
+        if (contact != null && cluster.policy().maxDataLossMillis() > 0) {
             List<HostPort> promotable = SelfFence.promotable(
                     cluster, context.state().pausedUntil(cluster), context.now().millis());
-            evidence.setSelfFencing(new MasterEvidence.SelfFencing(
-                    SelfFence.leaseReplicas(promotable, Replicas.view(cluster, probes.report(alias))),
-                    contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
-            // any node may propose this; the revision and the leader's barriers decide
-            if (localFence.needsRepromotion(cluster) && !isCommitting) {
-                dueFailover(context.state(), cluster, ownView(cluster), true)
-                        .ifPresent(repromotion -> commit(new Command.BeginReparent(
-                                alias,
-                                cluster.revision().value(),
-                                repromotion,
-                                context.now().millis())));
-            }
+            tenure(cluster)
+                    .evidence
+                    .setSelfFencing(new MasterEvidence.SelfFencing(
+                            SelfFence.leaseReplicas(promotable, Replicas.view(cluster, probes.report(alias))),
+                            contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
         }
-    }
-
-    /** See {@link Attempt#setSelfFencedAt}. The lease of a cut-off node ends with its quorum, or with the replicas' connections. */
-    private @Nullable Moment selfFencedAt(
-            RegisteredCluster cluster, Isolation isolation, Sample<ClusterView> replicas) {
-        Moment dead = tenure(cluster).deadSince;
-        return isolation.isRefusing()
-                ? replicas.sent()
-                : tenure(cluster)
-                        .evidence
-                        .detachedSince(replicas.value().reachable())
-                        .filter(detached -> dead != null)
-                        .map(detached ->
-                                Collections.max(List.of(detached, dead)).plus(Isolation.PROMOTION_DELAY))
-                        .orElse(null);
     }
 
     // ---- the leader
@@ -476,6 +452,7 @@ final class ClusterController {
                         reads.value(),
                         probed.get(cluster.master().address()))
                 .withAliases(probed.aliases());
+        recordLoss(cluster, view, probed);
         Optional<Reparent> failover = dueFailover(cluster, view);
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.isReachable(cluster.master().address()));
@@ -487,7 +464,14 @@ final class ClusterController {
         if (cluster.isReparenting()) {
             Execution current = execution(cluster);
             Assessment assessment = assess(context.state(), cluster, probed);
-            current.attempt().setSelfFencedAt(selfFencedAt(cluster, assessment.isolation(), reads.with(view)));
+            current.attempt()
+                    .setRefusingSince(tenure(cluster)
+                            .refusing
+                            .since()
+                            .filter(since -> assessment.isolation().isRefusing())
+                            .orElse(null));
+            current.attempt()
+                    .setHasPrivilegedUsers(!tenure(cluster).privilegedUsers.isEmpty());
             current.attempt().setObservations(observations(cluster));
             HostPort old = Objects.requireNonNull(cluster.reparentOrNull()).from();
             current.attempt()
@@ -520,12 +504,11 @@ final class ClusterController {
     }
 
     private Optional<Reparent> dueFailover(RegisteredCluster cluster, ClusterView view) {
-        return dueFailover(context.state(), cluster, view, false);
+        return dueFailover(context.state(), cluster, view);
     }
 
     /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted or self-fenced one to itself. */
-    private Optional<Reparent> dueFailover(
-            ReplicatedState state, RegisteredCluster cluster, ClusterView view, boolean isSelfFenced) {
+    private Optional<Reparent> dueFailover(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
         ProbeResult probe = view.get(master);
@@ -545,12 +528,12 @@ final class ClusterController {
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayRepromoteMaster(isSelfFenced)
+            return assessment.mayRepromoteMaster()
                     ? Optional.of(automatic(
                                     cluster,
                                     view,
                                     probe.server().position(),
-                                    isSelfFenced
+                                    SelfFence.hasFenced(probe)
                                             ? "a node without a quorum had demoted the master"
                                             : "the master restarted read-only")
                             .with(outage))
@@ -618,22 +601,33 @@ final class ClusterController {
                 .orElse(null);
     }
 
-    /** If any node has a pre-failover hook, the failover of a dead master needs it under every leader. */
+    /** If any node has a pre-failover or fence hook, the failover of a dead master needs it under every leader. */
     private void begin(RegisteredCluster cluster, Reparent failover, boolean isMasterDead) {
-        Sample<List<Report>> round = tenure(cluster).lastRound;
-        boolean hasHook = hooks.contains(Hook.PRE_FAILOVER)
-                || (round != null && round.value().stream().anyMatch(Report::hasPreFailoverHook));
-        Reparent begun = hasHook && isMasterDead ? failover.with(Reparent.Progress.NEEDS_PRE_FAILOVER) : failover;
+        Reparent begun =
+                isMasterDead && isOnAnyNode(Hook.PRE_FAILOVER) ? failover.with(Fact.NEEDS_PRE_FAILOVER) : failover;
+        begun = isMasterDead && isOnAnyNode(Hook.FENCE) ? begun.with(Fact.NEEDS_FENCE) : begun;
         Command command = new Command.BeginReparent(
-                alias, cluster.revision().value(), begun, context.now().millis());
+                alias,
+                cluster.revision().value(),
+                begun,
+                context.now().millis(),
+                isMasterDead ? settings.failoverLimit() : null);
         loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
+    }
+
+    private boolean isOnAnyNode(Hook hook) {
+        NodeContact contact = context.contact();
+        return settings.hooks().contains(hook)
+                || (contact != null
+                        && contact.round().value().stream()
+                                .anyMatch(report -> report.hooks().contains(hook)));
     }
 
     private Execution execution(RegisteredCluster cluster) {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         Execution current = execution;
         if (current == null || current.attempt().id() != reparent.id()) {
-            current = new Execution(context, loop, reconciler, hookSlot, hooks, cluster);
+            current = new Execution(context, loop, reconciler, hookSlot, settings.hooks(), cluster);
             execution = current;
         }
         return current;
@@ -664,6 +658,13 @@ final class ClusterController {
         }
     }
 
+    private void recordLoss(RegisteredCluster cluster, ClusterView view, ClusterView probed) {
+        if (!isCommitting) {
+            LossMeasurement.due(context.state().history(), cluster, view, probed)
+                    .ifPresent(this::commit);
+        }
+    }
+
     private void commit(Command command) {
         isCommitting = true;
         context.call(new Call.Commit(command), done -> isCommitting = false);
@@ -687,7 +688,9 @@ final class ClusterController {
                 probes.masterInterval(alias).toMillis(),
                 state.pausedUntil(cluster),
                 context.now().millis(),
-                hooks.contains(Hook.PRE_FAILOVER),
+                new FencingOutlook(
+                        settings.hooks(), settings.hookTimeout(), tenure(cluster).privilegedUsers, context.contact()),
+                context.isHeldByLimit(cluster),
                 hasLostSemiSync,
                 tenure(cluster).deadStreak.holds());
     }
@@ -779,6 +782,22 @@ final class ClusterController {
             context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()
                     .result()
                     .ifPresent(events -> current.disabledEvents = result.with(events)));
+        }
+    }
+
+    /** A read that fails leaves the last result. */
+    private void refreshPrivilegedUsers(RegisteredCluster cluster) {
+        Tenure current = tenure(cluster);
+        ServerStatus master = current.lastWritable;
+        if (master != null
+                && !cluster.isChangingMaster()
+                && context.hasCome(current.nextUsersRead)
+                && master.flavor().canBypassReadOnly()) {
+            current.nextUsersRead =
+                    context.moment().plus(probes.masterInterval(alias).multipliedBy(PROBES_PER_USERS_READ));
+            context.call(
+                    new Call.ReadPrivilegedUsers(current.master),
+                    read -> read.value().result().ifPresent(users -> current.privilegedUsers = users));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
@@ -7,6 +8,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,6 +35,7 @@ final class Context {
 
     private final Supplier<ReplicatedState> state;
     private final String node;
+    private final FailoverLimit limit;
     private final Map<Long, Pending> calls = new HashMap<>();
     /** When each recent exception was logged, by cluster and place. */
     private final Map<String, Moment> failures = new HashMap<>();
@@ -49,7 +52,8 @@ final class Context {
     private @Nullable NodeContact contact;
     private @Nullable NodeContact contactWithLeader;
 
-    Context(Supplier<ReplicatedState> state, String node) {
+    Context(Supplier<ReplicatedState> state, String node, FailoverLimit limit) {
+        this.limit = limit;
         this.node = node;
         this.state = state;
     }
@@ -134,6 +138,15 @@ final class Context {
     @Nullable
     NodeContact lastContactWithLeader() {
         return contactWithLeader;
+    }
+
+    boolean isAnyNodeOverloaded() {
+        return contact != null && contact.round().value().stream().anyMatch(Report::isOverloaded);
+    }
+
+    /** Whether an automatic failover of this cluster would have to wait for the group's limit. */
+    boolean isHeldByLimit(RegisteredCluster cluster) {
+        return state().recentFailovers().holds(cluster, limit, now.millis());
     }
 
     void emit(Effect effect) {

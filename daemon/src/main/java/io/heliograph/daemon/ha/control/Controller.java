@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
@@ -74,6 +75,8 @@ public final class Controller {
             Duration replicaInterval,
             Duration blankAfter,
             Set<Hook> hooks,
+            Duration hookTimeout,
+            FailoverLimit failoverLimit,
             String node,
             String dataCentre,
             BiPredicate<HostPort, String> isSameHost) {}
@@ -122,7 +125,7 @@ public final class Controller {
      */
     public Controller(Supplier<ReplicatedState> state, Settings settings) {
         this.settings = settings;
-        this.context = new Context(state, settings.node());
+        this.context = new Context(state, settings.node(), settings.failoverLimit());
         context.setKinds(settings.kinds());
         this.probes = new ProbeScheduler(context, settings, this::onProbe);
         this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumRound);

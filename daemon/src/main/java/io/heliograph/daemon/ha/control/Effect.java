@@ -25,6 +25,9 @@ public sealed interface Effect {
      */
     record Show(String alias, @Nullable ClusterStatus status) implements Effect {}
 
+    /** This node has fallen behind with its probes, or has recovered. */
+    record ShowOverload(boolean isOverloaded) implements Effect {}
+
     /** Closes the admin connections of a cluster, and so releases its locks. */
     record Release(String alias) implements Effect {}
 

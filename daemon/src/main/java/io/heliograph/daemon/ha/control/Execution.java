@@ -3,10 +3,12 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
@@ -26,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -33,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -60,6 +64,9 @@ final class Execution {
     private final List<Step> steps = new ArrayList<>();
     /** The last operation on each server. Repeating it means that it did not help. */
     private final Map<HostPort, Operation<?>> lastOperations = new HashMap<>();
+
+    /** The servers whose last operation got no response. It may still be running, and hold the lock. */
+    private final Set<HostPort> timedOut = new HashSet<>();
 
     private Streak blocked = new Streak();
     /** The nodes show no blocker, although the master is not replaced yet. */
@@ -91,7 +98,7 @@ final class Execution {
         this.loop = loop;
         this.reconciler = reconciler;
         this.hookSlot = hookSlot;
-        this.attempt = new Attempt(reparent.id(), context.moment(), hooks);
+        this.attempt = new Attempt(reparent.id(), context.moment(), reparent.has(Fact.SKIPS_HOOKS) ? Set.of() : hooks);
         this.alias = cluster.alias();
         this.waitingFor = Optional.ofNullable(reparent.progress().waitingFor())
                 .map(Blocker::of)
@@ -135,6 +142,14 @@ final class Execution {
             } else if (action instanceof Action.Enter enter) {
                 enter(reparent, enter);
                 return;
+            } else if (action instanceof Action.GetUnderWay) {
+                Reparent.Progress underWay = progress(reparent).with(Reparent.Progress.of(Fact.UNDER_WAY));
+                loop.await(
+                        new Call.Commit(
+                                new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), underWay, steps)),
+                        done -> {},
+                        Duration.ZERO);
+                return;
             } else if (action instanceof Action.BlankKeys) {
                 Command blank = new Command.BlankMaster(
                         alias, cluster.revision().value(), context.now().millis());
@@ -143,7 +158,7 @@ final class Execution {
             } else if (action instanceof Action.RunHook run) {
                 if (run.hook() == Hook.PRE_PROMOTE && fencing.isEmpty()) {
                     fencing = round.fencedStep().text();
-                    note(Step.Type.FENCED, fencing);
+                    note(round.fencedStep());
                 }
                 runHook(cluster, reparent, run);
             }
@@ -197,6 +212,11 @@ final class Execution {
 
     private void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
         attempt.completed(run, result.value());
+        if (result.value().state() == Outcome.State.UNREACHABLE) {
+            timedOut.add(run.server());
+        } else {
+            timedOut.remove(run.server());
+        }
         if (result.value().state() != Outcome.State.OK) {
             return;
         }
@@ -225,10 +245,7 @@ final class Execution {
     private Reparent.Progress progress(Reparent reparent) {
         Reparent.Progress hooks = attempt.hooks().progress(reparent);
         return new Reparent.Progress(
-                hooks.needsPreFailover(),
-                hooks.hasPreFailoverSucceeded(),
-                hooks.postPromoteFailure(),
-                waitingFor == null ? null : waitingFor.toWait());
+                hooks.facts(), hooks.postPromoteFailure(), waitingFor == null ? null : waitingFor.toWait());
     }
 
     /** Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait, too. */
@@ -243,13 +260,7 @@ final class Execution {
                         .filter(Action.Wait.class::isInstance)
                         .map(wait -> ((Action.Wait) wait).blocker())
                         .findFirst())
-                .map(each -> each.server() != null && loop.isExecuting(each.server())
-                        ? new Blocker(
-                                each.kind(),
-                                each.server(),
-                                each.server() + " is still executing a statement",
-                                each.command())
-                        : each);
+                .map(each -> slowOperation(round, each).orElse(each));
         current.ifPresent(attempt::waitsFor);
         String text = current.map(Blocker::text).orElse("");
         if (!text.equals(blocker)) {
@@ -267,6 +278,23 @@ final class Execution {
             note(Step.Type.BLOCKED, text);
             waitingFor = current.orElseThrow();
         }
+    }
+
+    /** A server that is busy misses the rounds, so that the rules take it for unreachable, and advise to do without it. */
+    private Optional<Blocker> slowOperation(Round round, Blocker symptom) {
+        return round.cluster().monitoring().orElseThrow().servers().stream()
+                .filter(server -> server.equals(symptom.server()) || symptom.kind() == Blocker.Kind.NO_CANDIDATE)
+                .filter(server -> loop.isExecuting(server)
+                        || (timedOut.contains(server)
+                                && !round.sample().value().isReachable(server)
+                                && round.probes().isReachable(server)))
+                .flatMap(server -> Stream.ofNullable(lastOperations.get(server))
+                        .map(operation -> new Blocker(
+                                Blocker.Kind.WAITING,
+                                server,
+                                TimelineText.stillExecuting(server, operation, alias),
+                                "")))
+                .findFirst();
     }
 
     private void publish(Round round, Reparent reparent, Action.Publish publish) {
@@ -387,6 +415,7 @@ final class Execution {
     private void log(Step step) {
         boolean isProblem = step.type() == Step.Type.BLOCKED
                 || step.type() == Step.Type.ABORTED
+                || step.type() == Step.Type.NOT_FENCED
                 || step.type() == Step.Type.DATA_LOSS;
         context.log(
                 isProblem ? Level.WARN : Level.INFO,

@@ -1,9 +1,11 @@
 package io.heliograph.daemon.ha.control;
 
-import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Sign;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
@@ -20,8 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -29,8 +31,7 @@ import org.slf4j.event.Level;
  * Fences a master that the majority cannot reach, but that this node, and so probably the applications of its data centre, can. With
  * asynchronous replication, nothing else stops them from writing there. The node does that when the leader asks, or by {@link SelfFence}.
  *
- * <p>It never makes a master writable: after the quorum has returned, it proposes a failover of the master to itself, which the leader
- * executes. A restart loses that intent, and leaves the condition {@code master-read-only} to the operator.
+ * <p>It never makes a master writable: a self-fence leaves its {@link Sign} first, by which any leader knows that it may undo it.
  */
 final class LocalFence {
 
@@ -38,15 +39,6 @@ final class LocalFence {
     private static final Duration MAX_PROBE_AGE = Duration.ofMillis(1_500);
 
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
-
-    /**
-     * A self-fence that this node has sent. It may have taken effect even if it failed.
-     *
-     * @param run the master's process
-     * @param lastReparent see {@link #lastReparent}
-     * @param ended when the last statement returned or timed out
-     */
-    private record Demotion(String run, long lastReparent, HostPort unconfirmed, Moment ended, boolean hasSucceeded) {}
 
     private final String alias;
     private final Context context;
@@ -65,10 +57,11 @@ final class LocalFence {
     /** Why the last fence failed, and when; null if it did not. */
     private @Nullable Sample<String> failure;
 
-    private @Nullable Demotion demotion;
+    /** The replica for whose sake this node has self-fenced, or tried to; null if it has not since it lost its quorum. */
+    private @Nullable HostPort unconfirmed;
     /** The process of the master that was seen read-only without a quorum; empty for none. */
     private String readOnlyRun = "";
-    /** Whether a leader or the operator has made that process writable. That stands until the lease has been renewed. */
+    /** Whether the operator has made that process writable. That stands until the lease has been renewed. */
     private boolean isOverridden;
 
     /**
@@ -98,11 +91,11 @@ final class LocalFence {
         if (cluster == null) {
             return "a node does not know of the failover yet";
         }
-        if (!isWritable(cluster)) {
+        if (!acceptsWrites(cluster)) {
             return "";
         }
-        fence(cluster, "the leader cannot reach it", () -> true, (run, isFenced) -> {});
-        return cluster.master().address() + " is still writable";
+        withLock(cluster, read -> stopWrites(cluster, read.value(), "the leader cannot reach it"));
+        return cluster.master().address() + " still accepts writes";
     }
 
     /** Call after each round that is late or has no leader, and after the next one. */
@@ -118,6 +111,7 @@ final class LocalFence {
         if (!isInDoubt) {
             selfFence = null;
             failure = null;
+            unconfirmed = null;
         } else if (selfFence == null) {
             selfFence = new SelfFence(cluster, view, context.lastContactWithLeader(), since, context.moment());
         }
@@ -136,19 +130,30 @@ final class LocalFence {
                                 isLocal,
                                 context.moment())
                         .orElse(null);
-        review(cluster);
-        noteOverride(view.get(master), selfFence == null || selfFence.isConfirmed(promotable, master, view));
-        isDue = replica != null
-                && !isOverridden
-                && isWritable(cluster)
-                && (demotion == null || !demotion.hasSucceeded());
+        ProbeResult probe = view.get(master);
+        noteOverride(
+                probe,
+                selfFence == null
+                        || selfFence.isConfirmed(promotable, master, view)
+                        || probe.server().sign() instanceof Sign.Lease);
+        isDue = replica != null && !isOverridden && acceptsWrites(cluster);
         if (replica != null && isDue) {
-            fence(
-                    cluster,
-                    Diagnosis.selfFencingCause(replica),
-                    () -> isDue,
-                    (run, isFenced) ->
-                            demotion = new Demotion(run, lastReparent(cluster), replica, context.moment(), isFenced));
+            withLock(cluster, read -> selfFence(cluster, read, replica));
+        }
+    }
+
+    /** The fence does not depend on its sign: without that, only the operator can undo it. */
+    private void selfFence(RegisteredCluster cluster, Sample<ServerStatus> master, HostPort replica) {
+        if (!isDue || selfFence == null || selfFence.observeSign(master.value(), master.sent(), context.moment())) {
+            finish();
+            return;
+        }
+        unconfirmed = replica;
+        Runnable stop = () -> stopWrites(cluster, master.value(), Diagnosis.selfFencingCause(replica));
+        if (master.value().isWritable()) {
+            context.call(onMaster(cluster, new Operation.SetSign(Sign.SELF_FENCED)), result -> stop.run());
+        } else {
+            stop.run();
         }
     }
 
@@ -161,9 +166,9 @@ final class LocalFence {
         }
     }
 
-    /** Whether this node has begun to fence the master, and has not seen that undone. */
+    /** Whether this node is fencing the master now. */
     boolean isFencing() {
-        return isBusy || demotion != null;
+        return isBusy;
     }
 
     /** Whether a self-fence needs the admin connections. */
@@ -171,60 +176,35 @@ final class LocalFence {
         return isDue;
     }
 
-    /** Whether the master may be read-only because of this node, which has its quorum back. */
-    boolean needsRepromotion(RegisteredCluster cluster) {
-        review(cluster);
-        return demotion != null && selfFence == null && !isBusy;
-    }
-
     /** What this node shows after a self-fence, until it has a quorum. */
     Optional<Diagnosis> diagnosis(RegisteredCluster cluster) {
-        if (isDue && failure != null) {
-            return Optional.of(Diagnosis.selfFencingFailed(cluster, failure.value()));
-        }
-        return Optional.ofNullable(demotion)
-                .filter(sent -> sent.hasSucceeded() && selfFence != null)
-                .map(sent -> Diagnosis.selfFenced(cluster, sent.unconfirmed()));
-    }
-
-    /** Forgets the self-fence when it has been undone, or the log has decided who the master is. */
-    private void review(RegisteredCluster cluster) {
-        Demotion sent = demotion;
-        if (sent == null || isBusy) {
-            return;
-        }
         ProbeResult master = masterOf(cluster);
-
-        boolean isReplaced = (!cluster.isDemoting() && lastReparent(cluster) != sent.lastReparent())
-                || (master.isReachable() && !master.server().run().equals(sent.run()));
-        boolean isUndone =
-                master.writable() && context.moment().since(sent.ended()).toMillis() > master.ageMillis();
-        if (isReplaced || isUndone) {
-            demotion = null;
+        if (isDue && master.bypassesReadOnly()) {
+            return Optional.of(Diagnosis.selfFencingFailed(
+                    cluster, ConditionText.bypassesReadOnly(cluster.master().address()), ""));
+        } else if (isDue && failure != null) {
+            return Optional.of(Diagnosis.selfFencingFailed(
+                    cluster,
+                    failure.value(),
+                    Commands.makeReadOnly(cluster.master().address())));
         }
-    }
-
-    /** Changes when a reparent begins, and when it publishes a master or is aborted. */
-    private static long lastReparent(RegisteredCluster cluster) {
-        Reparent reparent = cluster.reparentOrNull();
-        return reparent == null ? 0 : cluster.isDemoting() ? -reparent.id() : reparent.id();
+        boolean hasJustFailed = failure != null && context.isWithin(MAX_PROBE_AGE, failure.received());
+        return Optional.ofNullable(unconfirmed)
+                .filter(replica -> master.isReachable() && !acceptsWrites(cluster) && !isBusy && !hasJustFailed)
+                .map(replica -> Diagnosis.selfFenced(cluster, replica));
     }
 
     private ProbeResult masterOf(RegisteredCluster cluster) {
         return probes.report(alias).getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED);
     }
 
-    private boolean isWritable(RegisteredCluster cluster) {
+    private boolean acceptsWrites(RegisteredCluster cluster) {
         ProbeResult master = masterOf(cluster);
-        return master.writable() && master.ageMillis() <= MAX_PROBE_AGE.toMillis();
+        return (master.writable() || master.bypassesReadOnly()) && master.ageMillis() <= MAX_PROBE_AGE.toMillis();
     }
 
-    /**
-     * @param isStillDue is asked with the master's lock held
-     * @param onEnd gets the {@link ServerStatus#run} of the master, and whether the statements have succeeded
-     */
-    private void fence(
-            RegisteredCluster cluster, String cause, BooleanSupplier isStillDue, BiConsumer<String, Boolean> onEnd) {
+    /** @param next gets the locked read of a master that still accepts writes, and must end with {@link #finish} */
+    private void withLock(RegisteredCluster cluster, Consumer<Sample<ServerStatus>> next) {
         if (isBusy
                 || isExecuting.getAsBoolean()
                 || (failure != null && context.isWithin(RETRY_INTERVAL, failure.received()))) {
@@ -232,28 +212,34 @@ final class LocalFence {
         }
         isBusy = true;
         HostPort master = cluster.master().address();
-        context.call(new Call.ReadLocked(alias, master), read -> {
-            ServerStatus status = read.value().value();
-            if (status == null
-                    || !status.isWritable()
-                    || Replicas.hasChangedIdentity(cluster, master, Map.of(master, status))
-                    || !isStillDue.getAsBoolean()) {
-                finish();
-                return;
-            }
-            context.call(new Call.Execute<>(alias, master, new Operation.Fence(), Guard.of(0, cluster)), result -> {
-                boolean isFenced = result.value().state() == Outcome.State.OK;
-                context.log(
-                        Level.WARN,
-                        isFenced
-                                ? "Master of " + alias + " fenced: " + master + " is read-only, because " + cause
-                                : "Cannot make " + master + " read-only: "
-                                        + result.value().message());
-                failure = isFenced ? null : result.with(result.value().message());
-                onEnd.accept(status.run(), isFenced);
-                finish();
-            });
-        });
+        context.call(new Call.ReadLocked(alias, master), read -> read.value()
+                .result()
+                .filter(status -> status.isWritable() || masterOf(cluster).bypassesReadOnly())
+                .filter(status -> !Replicas.hasChangedIdentity(cluster, master, Map.of(master, status)))
+                .map(read::with)
+                .ifPresentOrElse(next, this::finish));
+    }
+
+    private void stopWrites(RegisteredCluster cluster, ServerStatus status, String cause) {
+        HostPort master = cluster.master().address();
+        context.call(
+                onMaster(cluster, status.isWritable() ? new Operation.Fence() : new Operation.DisconnectClients()),
+                result -> {
+                    failure = result.value().state() == Outcome.State.OK
+                            ? null
+                            : result.with(result.value().message());
+                    if (failure != null) {
+                        context.log(Level.WARN, "Cannot fence " + master + ": " + failure.value());
+                    } else if (status.isWritable()) {
+                        context.log(
+                                Level.WARN, "Master of " + alias + " made read-only: " + master + ", because " + cause);
+                    }
+                    finish();
+                });
+    }
+
+    private Call.Execute<Boolean> onMaster(RegisteredCluster cluster, Operation<Boolean> operation) {
+        return new Call.Execute<>(alias, cluster.master().address(), operation, Guard.of(0, cluster));
     }
 
     private void finish() {

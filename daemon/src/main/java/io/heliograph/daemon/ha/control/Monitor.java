@@ -21,6 +21,7 @@ import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.rules.SelfFence;
+import io.heliograph.daemon.ha.rules.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -197,7 +198,7 @@ final class Monitor {
     private boolean isRoundRunning;
 
     /**
-     * @param onQuorumRound gets each round that is late, or lacks the leader or a majority, and the next one
+     * @param onQuorumRound gets each round that is late, or lacks the leader or a majority, and the next one; and each in which a node leaves or returns
      */
     Monitor(
             Context context,
@@ -283,7 +284,9 @@ final class Monitor {
         NodeContact before = context.contact();
         NodeContact contact = context.contactOf(round);
         context.setContact(contact);
-        if (!contact.hasLeaderNow() || (before != null && !before.hasLeaderNow())) {
+        if (!contact.hasLeaderNow()
+                || (before != null
+                        && (!before.hasLeaderNow() || before.isAnyNodeCutOff() != contact.isAnyNodeCutOff()))) {
             onQuorumRound.accept(contact);
         }
         noteChanges(round.value());
@@ -446,6 +449,14 @@ final class Monitor {
             return new Verdict(returned.get(), Condition.NONE);
         }
         Verdict verdict = PromotionDetector.decide(master, known, progress.reported, view);
+        if (verdict.condition() == Condition.DEAD_MASTER && !new Witnesses(cluster, view).confirmDeath()) {
+            return new Verdict(
+                    null,
+                    Condition.UNREACHABLE_MASTER,
+                    verdict.detail().isEmpty()
+                            ? master + ": " + view.get(master).note()
+                            : verdict.detail());
+        }
         HostPort proposal = verdict.masterOrNull();
         if (proposal != null && isAboutToBeFenced(cluster, proposal, view)) {
             return new Verdict(
@@ -464,11 +475,16 @@ final class Monitor {
         if (isProbed) {
             progress.probedAt = context.moment();
         }
-        boolean isPremature = !isProbed
-                && verdict.newMaster().isEmpty()
-                && NEEDS_ALL_SERVERS.contains(verdict.condition())
-                && context.isWithin(MAX_SETTLING, progress.probedAt);
-        return isPremature ? HEALTHY : verdict;
+        if (isProbed || verdict.newMaster().isPresent() || !NEEDS_ALL_SERVERS.contains(verdict.condition())) {
+            return verdict;
+        }
+        if (context.isAnyNodeOverloaded()
+                && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
+            // that node has the condition, instead of each cluster
+            boolean wasCritical = progress.diagnosis.verdict().condition().severity() == Severity.CRITICAL;
+            return wasCritical ? verdict : HEALTHY;
+        }
+        return context.isWithin(MAX_SETTLING, progress.probedAt) ? HEALTHY : verdict;
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
@@ -525,14 +541,14 @@ final class Monitor {
         }
         if (!isBlank && !blankAfter.isZero()) {
             boolean wasDead = progress.masterDead.holds();
-            // if no server responds, the network of the nodes may have failed
+
             progress.masterDead.observe(
                     round,
                     Membership.isMasterDead(master, before, view)
-                            && view.servers().values().stream().anyMatch(ProbeResult::isReachable));
+                            && new Witnesses(progress.cluster, view).allowBlanking());
             progress.lostAt = !wasDead && progress.masterDead.holds() ? round.received() : progress.lostAt;
         }
-        if (!isBlank && progress.masterDead.heldFor(blankAfter)) {
+        if (!isBlank && progress.masterDead.heldFor(blankAfter) && !context.isHeldByLimit(progress.cluster)) {
             blank(progress);
         } else if (isDead && !progress.isRemembered) {
             remember(progress, Membership.remembered(known, view), true);

@@ -6,7 +6,6 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
@@ -104,6 +103,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** Null before the first probe, and after the server has closed the connection. */
         private @Nullable Moment probedAt;
 
+        /** The {@link Result#at} of the last probe that this node did not stall in; null for none. */
+        private @Nullable Moment concludedAt;
+
         Target(HostPort address) {
             this.address = address;
         }
@@ -181,6 +183,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     private final Context context;
     private final Controller.Settings settings;
     private final Listener listener;
+    private final Overload overload;
     private final long replicaIntervalNanos;
     private final Map<String, Cluster> clusters = new LinkedHashMap<>();
     private final Map<HostPort, Target> targets = new HashMap<>();
@@ -204,6 +207,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         this.context = context;
         this.settings = settings;
         this.listener = listener;
+        this.overload = new Overload(context);
         this.replicaIntervalNanos = Math.min(settings.replicaInterval().toNanos(), MAX_REPLICA_INTERVAL.toNanos());
     }
 
@@ -257,6 +261,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** Starts the probes that are due. */
     void tick() {
+        overload.tick(() -> clusters.values().stream().anyMatch(this::isProbeOfMasterLate));
         int free = MAX_IN_FLIGHT - awaitedProbes();
         if (free <= 0) {
             return;
@@ -300,6 +305,14 @@ final class ProbeScheduler implements ClusterController.Probes {
     public Duration masterInterval(String alias) {
         Cluster cluster = clusters.get(alias);
         return cluster == null || cluster.isStable() ? TICK.multipliedBy(turns) : MASTER_INTERVAL;
+    }
+
+    private boolean isProbeOfMasterLate(Cluster cluster) {
+        Target master = targets.get(cluster.registered.master().address());
+        return master != null
+                && master.clusters.contains(cluster)
+                && !context.isWithin(Overload.MAX_PROBE_GAP, cluster.publishedAt)
+                && (master.concludedAt == null || !context.isWithin(Overload.MAX_PROBE_GAP, master.concludedAt));
     }
 
     /** Number of probes in flight that are expected to complete soon. */
@@ -381,9 +394,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         boolean isChanged = before == null ? !isAsPublished(target, status) : !isAlike(outcome, before.outcome());
         Result result = new Result(outcome, at, before == null || isChanged ? at : before.since());
         target.last = result;
+        target.concludedAt = outcome.state() == Outcome.State.NOT_SENT ? target.concludedAt : at;
         version++;
         for (Cluster cluster : List.copyOf(target.clusters)) {
-            if (isChanged) {
+            if (isChanged || cluster.histories.of(target.address, at).bypassesReadOnly()) {
                 cluster.changedAt = context.moment();
                 cluster.expeditedAt = context.moment();
             }
@@ -573,11 +587,13 @@ final class ProbeScheduler implements ClusterController.Probes {
                 named,
                 results,
                 deadMasters,
-                settings.hooks().contains(Hook.PRE_FAILOVER),
+                settings.hooks(),
                 unreachable,
                 settings.node(),
                 context.isLeader() && contact != null ? contact.nodes() : Set.of(),
-                settings.dataCentre());
+                settings.dataCentre(),
+                contact != null && contact.hasLeaderNow(),
+                overload.holds());
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

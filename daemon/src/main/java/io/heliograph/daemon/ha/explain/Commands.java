@@ -13,6 +13,8 @@ public final class Commands {
     /** Ends the pause of all clusters. */
     public static final String RESUME_ALL = "heliograph resume";
 
+    public static final String RELEASE_FAILOVERS = "heliograph acknowledge --failover-limit";
+
     private Commands() {}
 
     // ---- reading
@@ -23,6 +25,10 @@ public final class Commands {
 
     public static String history(String alias) {
         return "heliograph history " + alias;
+    }
+
+    public static String doctor(String alias) {
+        return "heliograph doctor " + alias;
     }
 
     // ---- changing the master
@@ -45,6 +51,10 @@ public final class Commands {
      */
     public static String forceFailover(String alias, @Nullable HostPort candidate) {
         return failover(alias) + candidateOption(candidate) + " --force";
+    }
+
+    public static String failoverWithoutHooks(String alias, @Nullable HostPort candidate) {
+        return forceFailover(alias, candidate) + " --skip-hooks";
     }
 
     private static String candidateOption(@Nullable HostPort candidate) {

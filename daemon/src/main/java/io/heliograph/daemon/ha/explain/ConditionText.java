@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.net.HostPort;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
@@ -21,7 +22,17 @@ public final class ConditionText {
             " --server REPLACEMENT, because a monitored cluster needs two servers";
     public static final String NO_RESPONSE = "no response in time";
 
+    public static final String PROBES_LATE =
+            "the node cannot keep up with its probes, so that conditions and failovers can be late; give it more CPU, or raise topology.interval";
+    public static final String DEATH_UNCONFIRMED =
+            "no replica is seen to have lost it, so it may be healthy. Check the network, and promote a replica only if the master is down or fenced";
+
     private ConditionText() {}
+
+    public static String bypassesReadOnly(HostPort server) {
+        return server
+                + " commits writes although it is read-only: stop that client, or revoke READ ONLY ADMIN and SUPER from its user";
+    }
 
     public static String startsAfter(String delay) {
         return " starts when the master has been dead for " + delay;
@@ -54,7 +65,7 @@ public final class ConditionText {
     }
 
     public static String selfFencedAdvice(String command) {
-        return "the leader makes it writable when the quorum is back, unless it has been replaced. If you are sure that no other"
+        return "any leader that reaches it makes it writable, unless it has been replaced. If you are sure that no other"
                 + " node has promoted a replica, run " + command;
     }
 
@@ -106,5 +117,16 @@ public final class ConditionText {
         return condition
                 + (canBeForced ? ". A manual failover must be forced: " : ". A manual failover is blocked: ")
                 + blocker;
+    }
+
+    public static String heldByLimit(List<String> aliases) {
+        return "these clusters have a dead master, and wait: " + String.join(", ", aliases) + "; "
+                + ReadinessText.FAILOVER_LIMIT;
+    }
+
+    /** For the response to a pause that came too late. */
+    public static String reparentContinues(String operation, String alias) {
+        return "the " + operation + " of " + alias + " is running, and a pause does not stop it; to end it, run "
+                + Commands.abort(alias);
     }
 }

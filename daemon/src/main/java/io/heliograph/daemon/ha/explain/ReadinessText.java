@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The blockers and warnings of an automatic failover, and why a candidate ranks first. Each is one line without a full stop. */
@@ -17,6 +18,11 @@ public final class ReadinessText {
     public static final String OLDEST_VERSION = "the other servers can replicate from its version";
     public static final String SAME_DATA_CENTRE = "in the data centre of the master";
     public static final String MOST_UP_TO_DATE = "no other candidate is more up to date";
+
+    public static final String FAILOVER_LIMIT =
+            "the group has reached its limit of failovers that may lose data (topology.failover-limit); check for a common cause, such as a firewall";
+    public static final String WOULD_AWAIT_LIMIT =
+            "the failover would wait for the group's limit (topology.failover-limit), and a master that is only cut off would accept writes meanwhile";
 
     private ReadinessText() {}
 
@@ -63,7 +69,7 @@ public final class ReadinessText {
 
     public static String asynchronous(HostPort master) {
         return "commits on " + master
-                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set";
+                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up; if you accept a loss instead";
     }
 
     public static String semiSyncReplicaUnreachable(HostPort server, boolean needsDeclaration) {
@@ -125,24 +131,55 @@ public final class ReadinessText {
                 + " until another one is back";
     }
 
-    public static String noKnownFence(HostPort master) {
-        return "nothing is known to fence an isolated master, whose writes would be lost: declare the data centre of "
-                + master + ", in which a node must run, or set hooks.pre-failover";
+    public static String notFenced(String limit, boolean isSelfFencing) {
+        return "if the master is only cut off, it is " + TimelineText.notFenced(isSelfFencing) + ". "
+                + meaningOfLimit(limit) + "; to bound the total, set hooks.fence";
     }
 
-    public static String noFence(String dataCentre) {
-        return "nothing can fence an isolated master, whose writes would be lost: no node with a login and node.data-centre "
-                + dataCentre + " responds, and hooks.pre-failover is not set";
+    public static String fencedByHook(String limit) {
+        return "the worst-case data loss includes the time until the fence hook has stopped a master that is only cut off; a hook that fails, or a"
+                + " new leader, adds to it. " + meaningOfLimit(limit);
+    }
+
+    private static String meaningOfLimit(String limit) {
+        return "The maximum data loss of " + limit
+                + " limits only what the candidate had not received when the master was last seen";
+    }
+
+    public static String privilegedUsers(List<String> users, HostPort master) {
+        return "read_only would not fence " + master + ", because these connected users can write despite it: "
+                + String.join(", ", users) + "; revoke READ ONLY ADMIN from them";
+    }
+
+    public static String priceOfSelfFencing(long seconds) {
+        return "self-fencing is on: if a node loses its quorum and a replica, and no leader reaches the master, this master becomes read-only"
+                + " within " + seconds + " s, whatever the failover delay";
+    }
+
+    public static String selfFencesWithout(String dataCentre) {
+        return "if " + dataCentre + " fails, this master becomes read-only";
+    }
+
+    /** @param dataCentre the master's; null if it is not declared */
+    public static String noNodeToSelfFence(HostPort master, @Nullable String dataCentre) {
+        return "self-fencing needs a node beside the master: "
+                + (dataCentre == null
+                        ? "declare the data centre of " + master
+                        : "no node with a login and node.data-centre " + dataCentre + " responds");
     }
 
     public static String maxDataLossTooShort(String needed) {
-        return "if the master fails together with a node, the failover can be blocked: self-fencing needs a maximum data loss of "
-                + needed;
+        return "the failover can be blocked: at the current probe interval, it needs a maximum data loss of " + needed;
     }
 
     public static String stoppingBlocksWrites(HostPort replica, boolean isStrict, long timeoutSeconds) {
         return "stopping " + replica + " will block writes"
                 + (isStrict ? "" : " for " + timeoutSeconds + " s, and end the protection")
                 + ": too few other replicas send semi-sync ACKs";
+    }
+
+    public static String unmonitoredAcks(HostPort master) {
+        return master
+                + " gets semi-sync ACKs from a replica that is not monitored; add it with --server, or turn its ACKs off";
     }
 }

@@ -178,4 +178,15 @@ public final class ServerClauses {
                 ? "has transactions that " + master + " lacks"
                 : "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
     }
+
+    public static String mayHaveDiverged(String accept) {
+        return "may have transactions that the master lost in a crash, and whose GTIDs it has reused. Run " + accept
+                + " after you have compared or replaced its data. If it has them";
+    }
+
+    /** @param force promotes another replica, which lacks these transactions */
+    public static String applyingWhatOthersLack(GtidSet transactions, String force) {
+        return APPLYING_RELAY_LOG + ": wait, and end any backup or lock that holds its applier up. To lose "
+                + transactions.sizeText() + " instead, run " + force;
+    }
 }

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,9 @@ public final class TimelineText {
     public static final String REPLICATION_STOPPED = "replication is stopped";
     public static final String NOT_CONNECTED = "not connected";
     public static final String ANY_CLIENT = "a client";
+
+    public static final String FENCED_BY_HOOK = "the fence hook succeeded";
+    public static final String HOOKS_SKIPPED = "all hooks skipped, as the operator has asked; do their work by hand";
 
     private TimelineText() {}
 
@@ -73,9 +78,51 @@ public final class TimelineText {
                         : ". Save them before a server that has them is rebuilt");
     }
 
-    public static String lostPeriod(String before, boolean isFenced, String after) {
-        return "writes of the last " + before + " before the failure may be lost"
-                + (isFenced ? "" : ", and of " + after + " after it if the master was only cut off");
+    /** @param proof {@link #FENCED_BY_HOOK} or {@link #portRefused} */
+    public static String lostAtMost(String period, String proof) {
+        return "at most " + period + " of writes are lost, up to when " + proof;
+    }
+
+    public static String portRefused(HostPort master) {
+        return "the port of " + master + " refused connections (unless a firewall did)";
+    }
+
+    /** @param notReceived the period that the candidate may lack; null if it is unknown */
+    public static String lostWithoutFence(@Nullable String notReceived, boolean isSelfFencing) {
+        return notFenced(isSelfFencing) + "; so may be those of "
+                + (notReceived == null ? "an unknown period" : "the " + notReceived) + " before it was last seen";
+    }
+
+    static String notFenced(boolean isSelfFencing) {
+        return "not fenced: writes that the old master still accepts are lost"
+                + (isSelfFencing ? " (self-fencing may end them, but the leader cannot confirm that)" : "");
+    }
+
+    public static String mayStillAcceptWrites(HostPort master, String receivers) {
+        return master + " may still accept writes; " + receivers;
+    }
+
+    public static String measuredLoss(HostPort old, MeasuredLoss loss) {
+        String found = loss.count() == 0
+                ? "no transaction that the cluster lacks"
+                : GtidSet.parse(loss.gtids()).sizeText() + " that the cluster lacks: " + loss.gtids();
+        return old + " has returned with " + found
+                + (loss.isExact() ? "" : "; a restart or a rebuild can have removed others from it");
+    }
+
+    /** For an operation that has not returned. A forced failover would need the same one. */
+    public static String stillExecuting(HostPort server, Operation<?> operation, String alias) {
+        if (operation instanceof Operation.StopReceiver) {
+            return server
+                    + " is still stopping its receiver thread, which hangs for as long as a DNS lookup of its source does; "
+                    + Commands.doctor(alias) + " names the remedy. A forced failover would wait for it, too";
+        }
+        return server + " is still "
+                + (operation instanceof Operation.Promote || operation instanceof Operation.Repoint
+                        ? "stopping or changing its replication"
+                        : operation instanceof Operation.Fence || operation instanceof Operation.Demote
+                                ? "waiting for its running statements to become read-only"
+                                : "executing a statement");
     }
 
     /**
@@ -83,14 +130,16 @@ public final class TimelineText {
      * @param failure empty if the hook has succeeded
      */
     public static String hookEnded(Hook hook, @Nullable HostPort newMaster, String failure) {
-        String subject = hook == Hook.PRE_FAILOVER ? "" : " for " + newMaster;
+        String subject = hook == Hook.PRE_FAILOVER || hook == Hook.FENCE ? "" : " for " + newMaster;
         String nextStep = hook == Hook.POST_PROMOTE ? "; it is not repeated, so do its work by hand" : "";
         return hook.text()
                 + (failure.isEmpty() ? " succeeded" + subject : " failed" + subject + ": " + failure + nextStep);
     }
 
-    public static String hookRunning(Hook hook) {
-        return "the " + hook.text() + " hook is running";
+    /** @param wayPast the command that does without hooks; empty for none */
+    public static String hookRunning(Hook hook, String wayPast) {
+        return "the " + hook.text() + " hook is running"
+                + (wayPast.isEmpty() ? "" : "; if it hangs, do its work by hand, and run " + wayPast);
     }
 
     public static String hookFailed(Hook hook, String failure) {

@@ -77,6 +77,8 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         NO_QUORUM(false),
         PAUSED(false),
         COOLDOWN(false),
+        /** The group has started as many automatic failovers that may lose data as it may. */
+        FAILOVER_LIMIT(false),
         UNPROTECTED(false),
         HOOK_VETO(true),
         ASYNCHRONOUS(false),

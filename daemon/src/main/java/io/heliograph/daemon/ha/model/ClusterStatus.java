@@ -58,4 +58,10 @@ public record ClusterStatus(
     public boolean has(Condition kind) {
         return conditions.stream().anyMatch(each -> each.kind() == kind);
     }
+
+    /** Whether its master is dead, and only the group's failover limit keeps the failover from starting. */
+    public boolean awaitsFailoverLimit() {
+        return readiness instanceof Readiness.Blocked blocked
+                && blocked.blockers().get(0).kind() == Blocker.Kind.FAILOVER_LIMIT;
+    }
 }

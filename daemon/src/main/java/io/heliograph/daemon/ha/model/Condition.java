@@ -10,7 +10,7 @@ public enum Condition {
     DEAD_MASTER(Severity.CRITICAL, "the master is unreachable, and no replica has been promoted"),
     MASTER_IN_MAINTENANCE(Severity.CRITICAL, "the master is unreachable, and is in maintenance"),
     UNREACHABLE_MASTER(
-            Severity.CRITICAL, "the master is unreachable for Heliograph, but a replica is still connected to it"),
+            Severity.CRITICAL, "the master is unreachable for Heliograph, but no replica confirms that it is dead"),
     MASTER_UNMONITORED(Severity.WARNING, "the published master is not one of the monitored servers"),
     MASTER_PROBE_FAILED(Severity.CRITICAL, "the master is reachable, but its probe fails"),
     STANDBY_CLUSTER(Severity.OK, "the master is read-only, and replicates from another cluster"),

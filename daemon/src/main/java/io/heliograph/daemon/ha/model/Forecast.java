@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * What a command would do to one cluster, and how the controller would react, by this node's probes.
  *
  * @param readiness after the command; null for PostgreSQL, on a node without a login, and until every server has been probed
- * @param holds the pause, maintenance or cooldown that a running automatic failover would wait for
+ * @param holds the maintenance or cooldown that a running automatic failover would wait for
  */
 public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction reaction, List<Blocker> holds) {
 
@@ -21,7 +21,7 @@ public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction re
         FAILOVER_AFTER_DELAY,
         /** Make the master, which has restarted read-only, writable again. */
         REPROMOTION,
-        /** Continue an automatic failover that has been waiting for a pause, a maintenance or the cooldown. */
+        /** Continue an automatic failover that has been waiting for a maintenance or the cooldown. */
         CONTINUE_FAILOVER
     }
 }

@@ -6,6 +6,8 @@ import java.util.Locale;
 public enum Hook {
     /** Before any demotion. It may veto, unless the reparent is forced. */
     PRE_FAILOVER,
+    /** In a failover only. Exit code 0 means that the old master is stopped or isolated. */
+    FENCE,
     /** After the old master is fenced, and before the candidate is published. */
     PRE_PROMOTE,
     /** After a master has become writable, even the old one. It cannot veto. */

@@ -61,6 +61,26 @@ public record NodeContact(Sample<List<Report>> round, int voters, String self) {
                 .collect(Collectors.toSet());
     }
 
+    /** Whether a voter has not responded, or does not hear the leader. It may be about to self-fence. */
+    public boolean isAnyNodeCutOff() {
+        return round.value().size() < voters || !round.value().stream().allMatch(Report::hasLeader);
+    }
+
+    /** The data centres whose failure would leave nodes running, but without a majority; sorted. */
+    public List<String> indispensableDataCentres() {
+        return round.value().stream()
+                .map(Report::dataCentre)
+                .distinct()
+                .filter(failed -> {
+                    long left = round.value().stream()
+                            .filter(report -> !report.dataCentre().equals(failed))
+                            .count();
+                    return left > 0 && 2 * left <= voters;
+                })
+                .sorted()
+                .toList();
+    }
+
     private Stream<Report> withLogin() {
         return round.value().stream().filter(report -> report.kinds().contains(Monitoring.Kind.MYSQL));
     }

@@ -116,6 +116,11 @@ public record ProbeResult(
         return state == State.REACHABLE;
     }
 
+    /** Whether privileged clients write to it although it is read-only. Only periodic probes can tell. */
+    public boolean bypassesReadOnly() {
+        return isReachable() && !writable && history.bypassesReadOnly();
+    }
+
     /** Whether the server gave no sign of life: it is silent, or its port refuses connections. */
     public boolean isDown() {
         return state == State.UNREACHABLE || state == State.REFUSING;

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.model;
 
 import io.heliograph.net.HostPort;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The answer to "if the master died now, what would happen?". The automatic failover starts from the same answer. */
 public sealed interface Readiness {
@@ -11,14 +12,14 @@ public sealed interface Readiness {
      *
      * @param reason why it ranks first
      * @param candidates all replicas that it may promote, in the cluster's order
-     * @param worstCaseLossMillis the period of acknowledged writes that may be lost; 0 with semi-sync
+     * @param worstCaseLossMillis the total period of acknowledged writes that may be lost; 0 with semi-sync; null if no fence bounds it
      * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line each
      */
     record Ready(
             HostPort candidate,
             String reason,
             List<HostPort> candidates,
-            long worstCaseLossMillis,
+            @Nullable Long worstCaseLossMillis,
             List<String> warnings)
             implements Readiness {}
 

@@ -15,11 +15,13 @@ import java.util.Set;
  * @param named promotions that hooks have reported to it, by alias
  * @param clusters probe results by alias, for the requested clusters
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
- * @param hasPreFailoverHook whether {@code hooks.pre-failover} is configured on it
+ * @param hooks those that are configured on it
  * @param unreachable the servers that did not respond to its last probe
  * @param node its id
  * @param followers if it leads the group, the ids of the voters that responded to its last round; otherwise empty
  * @param dataCentre its {@code node.data-centre}
+ * @param hasLeader see {@link NodeContact#hasLeaderNow}, for its own last round
+ * @param isOverloaded whether it cannot keep up with its probes
  */
 public record Report(
         Set<Monitoring.Kind> kinds,
@@ -28,11 +30,13 @@ public record Report(
         Map<String, HostPort> named,
         Map<String, Map<HostPort, ProbeResult>> clusters,
         Map<String, MasterEvidence> deadMasters,
-        boolean hasPreFailoverHook,
+        Set<Hook> hooks,
         Set<HostPort> unreachable,
         String node,
         Set<String> followers,
-        String dataCentre) {
+        String dataCentre,
+        boolean hasLeader,
+        boolean isOverloaded) {
 
     /** Adds the time that the request has taken to every age. */
     public Report olderBy(long millis) {
@@ -51,10 +55,12 @@ public record Report(
                 named,
                 older,
                 evidence,
-                hasPreFailoverHook,
+                hooks,
                 unreachable,
                 node,
                 followers,
-                dataCentre);
+                dataCentre,
+                hasLeader,
+                isOverloaded);
     }
 }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.model;
 
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param isWritable whether it was writable in the last successful probe
  * @param source its source in that probe; null for none
  * @param isReplaced whether a different server, or one that has lost transactions, is writable at its address
+ * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and had no source
  */
 public record ServerHistory(
         ServerStatus written,
@@ -38,13 +40,25 @@ public record ServerHistory(
         long changedMillis,
         boolean isWritable,
         @Nullable HostPort source,
-        boolean isReplaced) {
+        boolean isReplaced,
+        boolean bypassesReadOnly) {
 
     /** Older than everything else. */
     public static final long NEVER = Long.MAX_VALUE / 4;
 
     static final ServerHistory NONE = new ServerHistory(
-            ServerStatus.UNKNOWN, ServerStatus.UNKNOWN, NEVER, NEVER, NEVER, NEVER, null, NEVER, false, null, false);
+            ServerStatus.UNKNOWN,
+            ServerStatus.UNKNOWN,
+            NEVER,
+            NEVER,
+            NEVER,
+            NEVER,
+            null,
+            NEVER,
+            false,
+            null,
+            false,
+            false);
 
     ServerHistory olderBy(long millis) {
         return new ServerHistory(
@@ -58,7 +72,8 @@ public record ServerHistory(
                 older(changedMillis, millis),
                 isWritable,
                 source,
-                isReplaced);
+                isReplaced,
+                bypassesReadOnly);
     }
 
     private static long older(long age, long millis) {
@@ -90,7 +105,8 @@ public record ServerHistory(
                 earliest(current, ServerHistory::changedMillis).changedMillis,
                 newest != null && newest.isWritable,
                 newest == null ? null : newest.source,
-                histories.stream().anyMatch(ServerHistory::isReplaced));
+                histories.stream().anyMatch(ServerHistory::isReplaced),
+                newest != null && newest.bypassesReadOnly);
     }
 
     private static ServerHistory earliest(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
@@ -106,6 +122,8 @@ public record ServerHistory(
 
     /** Builds the histories of a cluster's servers from one node's probes. */
     public static final class Tracker {
+
+        private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
 
         /** The components of one address's history, with a moment for each age; null for never. */
         private static final class Entry {
@@ -124,6 +142,9 @@ public record ServerHistory(
             private @Nullable ServerStatus last;
 
             private @Nullable Moment unreachableSince;
+
+            /** When it was last seen to commit despite {@code read_only}; null once it has been quiet for {@link #QUIET_PERIOD}. */
+            private @Nullable Moment bypassedAt;
         }
 
         private final Map<HostPort, Entry> servers = new HashMap<>();
@@ -155,6 +176,7 @@ public record ServerHistory(
                 recordSourceActivity(servers.get(source), entry, probe);
             }
             recordData(entry, probe, isReceiving, accepted(address, probe.server(), known), at);
+            recordBypass(entry, probe.server(), at);
             recordRole(entry, probe, source, at);
             entry.last = isSourceUnknown && entry.last != null
                     ? probe.server().with(probe.writable(), entry.last.sources())
@@ -209,6 +231,21 @@ public record ServerHistory(
             boolean wasReplica =
                     entry.receivedAt != null && (entry.aliveAt == null || entry.receivedAt.isAfter(entry.aliveAt));
             return server.continues(entry.written) && (!wasReplica || server.continues(entry.received));
+        }
+
+        private static void recordBypass(Entry entry, ServerStatus server, Moment at) {
+            ServerStatus last = entry.last;
+            if (last == null || !server.isSameRun(last) || !mustNotCommit(last) || !mustNotCommit(server)) {
+                entry.bypassedAt = null;
+            } else if (!last.executed().contains(server.originated())) {
+                entry.bypassedAt = at;
+            } else if (entry.bypassedAt != null && at.isAfter(entry.bypassedAt.plus(QUIET_PERIOD))) {
+                entry.bypassedAt = null;
+            }
+        }
+
+        private static boolean mustNotCommit(ServerStatus server) {
+            return !server.isWritable() && server.sources().isEmpty();
         }
 
         /** Records a change of the source or of writability. The first probe cannot tell when either began. */
@@ -266,7 +303,8 @@ public record ServerHistory(
                     age(entry.changedAt, now),
                     entry.isWritable,
                     entry.source,
-                    entry.isReplaced);
+                    entry.isReplaced,
+                    entry.bypassedAt != null);
         }
 
         private static long age(@Nullable Moment event, Moment now) {

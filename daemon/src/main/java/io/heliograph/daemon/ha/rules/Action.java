@@ -34,6 +34,9 @@ public sealed interface Action {
     /** Asks for another round soon, because something is about to change. */
     record Poll() implements Action {}
 
+    /** As {@link Poll}, because the {@link io.heliograph.daemon.db.Sign.Lease} will be due. That can go on for days, so no reparent waits for it. */
+    record AwaitLeaseRenewal() implements Action {}
+
     /** Asks every node to make the old master read-only, and whether its stores have blanked the keys. */
     record FenceThroughPeers() implements Action {}
 
@@ -53,6 +56,9 @@ public sealed interface Action {
      * @param newMaster null if a failover has no candidate yet
      */
     record RunHook(Hook hook, @Nullable HostPort newMaster) implements Action {}
+
+    /** Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first. */
+    record GetUnderWay() implements Action {}
 
     /** Empties the keys, which a failover postpones while a hook may veto it. */
     record BlankKeys() implements Action {}

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param probeIntervalMillis between two probes of the master
  * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
  * @param millis the wall clock, for pauses, maintenance and the cooldown
- * @param hasHook whether a pre-failover hook runs first, and so fences the master
+ * @param isHeldByLimit see {@link io.heliograph.fsm.RecentFailovers#holds}
  * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
  * @param isMasterDead whether the nodes and the replicas agree on that. This node's own probes do not justify offering a forced failover
  */
@@ -46,7 +46,8 @@ public record Assessment(
         long probeIntervalMillis,
         long pausedUntil,
         long millis,
-        boolean hasHook,
+        FencingOutlook fencing,
+        boolean isHeldByLimit,
         boolean hasLostSemiSync,
         boolean isMasterDead) {
 
@@ -73,6 +74,10 @@ public record Assessment(
         }
         (isAsynchronous() ? confirmAsynchronous().or(this::confirmSelfFencing) : confirmSemiSync())
                 .ifPresent(blockers::add);
+        if (blockers.isEmpty() && isHeldByLimit && isMasterDead) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
+        }
         if (!blockers.isEmpty()) {
             // no blocker may hide this: the operator is about to stop the server
             replicas()
@@ -98,15 +103,23 @@ public record Assessment(
                 .forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
-                best, ranking.reason(best, listed), listed, cluster.policy().maxDataLossMillis(), warnings);
+                best,
+                ranking.reason(best, listed),
+                listed,
+                fencing.worstCaseLossMillis(cluster, view, isMasterAlive() ? 0 : loss().deathMillis()),
+                warnings);
     }
 
     /**
-     * Whether the master is read-only because it has restarted or was self-fenced, and may be made writable again. That replaces no server, so that maintenance and the
-     * cooldown do not prevent it; a pause does.
+     * Whether the master is read-only because it has restarted or was self-fenced, and may be made writable again. That replaces no server, so
+     * the cooldown does not prevent it; a pause does. A restart is what maintenance is for, so only a self-fence waits for its end.
      */
-    public boolean mayRepromoteMaster(boolean isSelfFenced) {
+    public boolean mayRepromoteMaster() {
         ProbeResult master = at(master());
+        boolean isSelfFenced = SelfFence.hasFenced(master)
+                && !cluster.isReparenting()
+                && !cluster.isInMaintenance(master(), millis)
+                && view.results().noneMatch(ProbeResult::writable);
         boolean hasRestarted = Replicas.known(cluster, master())
                 .filter(known -> !known.run().isEmpty()
                         && !known.run().equals(master.server().run()))
@@ -128,6 +141,11 @@ public record Assessment(
         if (cluster.isDemoting()) {
             blockers.add(new Blocker(Blocker.Kind.WAITING, ReadinessText.REPARENT_RUNNING));
         }
+        if (cluster.policy().isLossless()
+                && !cluster.roles().isProtected()
+                && at(master()).server().semiSyncClients() > replicas().count()) {
+            blockers.add(new Blocker(Blocker.Kind.UNPROTECTED, master(), ReadinessText.unmonitoredAcks(master()), ""));
+        }
         if (hasLostSemiSync && cluster.roles().isProtected()) {
             blockers.add(unprotected(cluster, forceFailover(null)));
         }
@@ -142,7 +160,7 @@ public record Assessment(
     }
 
     /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
-    public static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+    private static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
         boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
         return pausedUntil <= millis
                 ? Optional.empty()
@@ -243,7 +261,7 @@ public record Assessment(
     // ---- data loss
 
     public DataLoss loss() {
-        return DataLoss.of(evidence, isolation);
+        return DataLoss.of(evidence);
     }
 
     private boolean isAsynchronous() {
@@ -358,7 +376,7 @@ public record Assessment(
                 .toList();
         List<HostPort> vanished =
                 counted.stream().filter(server -> !at(server).isReachable()).toList();
-        if (!canBeFenced() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
+        if (!canDoWithoutVanishedReplicas() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     vanished.get(0),
@@ -375,20 +393,21 @@ public record Assessment(
                 && !isolation.lastKnown().nodes().isEmpty();
     }
 
-    private boolean canBeFenced() {
+    /** Whether the master will be fenced, or has failed as seen from its own data centre, too. */
+    private boolean canDoWithoutVanishedReplicas() {
         // without declared data centres, a node that has vanished together with the master is taken to be beside it
-        return hasHook || isolation.isRefusing() || hasLocalNode() || isolation.hasNodeVanished();
+        return fencing.hasHook() || isolation.isRefusing() || hasLocalNode() || isolation.hasNodeVanished();
     }
 
     /** A node that is cut off with the master does not learn that a pause or maintenance has ended, or that a replica is back. */
     private Optional<Blocker> confirmSelfFencing() {
         boolean holdsLease = isolation.lastKnown().replicas().stream()
                 .anyMatch(server -> at(server).isReachable());
-        return hasHook
+        return fencing.hasHook()
                         || isolation.isRefusing()
                         || !isolation.hasNodeVanished()
                         || holdsLease
-                        || !cluster.policy().isAutomatic()
+                        || !SelfFence.appliesTo(cluster)
                 ? Optional.empty()
                 : Optional.of(new Blocker(
                         Blocker.Kind.UNFENCED, master(), ReadinessText.unfenced(master()), forceFailover(null)));
@@ -447,13 +466,18 @@ public record Assessment(
                 .count();
         boolean isUnconfirmed = near > 0
                 && (isAsynchronous()
-                        ? (!canBeFenced() && 2 * near >= live.size())
+                        ? (!canDoWithoutVanishedReplicas() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
         if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
             warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
         }
-        if (isAsynchronous()) {
-            warnings.addAll(fencingWarnings());
+        warnings.addAll(fencing.warnings(cluster, hasLocalNode()));
+        // the replicas can lack the master's last sample
+        if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
+            warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis)));
+        }
+        if (isHeldByLimit) {
+            warnings.add(ReadinessText.WOULD_AWAIT_LIMIT);
         }
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
             if (at(server).isReachable()
@@ -494,20 +518,6 @@ public record Assessment(
         }
         return Optional.of(ReadinessText.tooFewAcksAfterFailover(
                 candidate, cluster.policy().isStrict()));
-    }
-
-    private List<String> fencingWarnings() {
-        List<String> warnings = new ArrayList<>();
-        String dataCentre = Isolation.dataCentreOfMaster(cluster);
-        if (!hasHook && !hasLocalNode()) {
-            warnings.add(dataCentre == null ? ReadinessText.noKnownFence(master()) : ReadinessText.noFence(dataCentre));
-        }
-        // the replicas can lack the master's last sample
-        long needed = SelfFence.TIMEOUT.toMillis() + 2 * probeIntervalMillis;
-        if (cluster.policy().maxDataLossMillis() < needed) {
-            warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(needed)));
-        }
-        return warnings;
     }
 
     /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */

@@ -56,9 +56,12 @@ public final class Attempt {
     @Nullable
     HostPort beingFenced;
 
-    /** From then on, the old master is dead, or a node without a quorum has demoted it; null if the probes cannot tell. */
+    /** Since when the old master's port has refused connections; null if it does not. */
     @Nullable
-    Moment selfFencedAt;
+    Moment refusingSince;
+
+    /** Whether clients of the old master could write despite {@code read_only}. */
+    boolean hasPrivilegedUsers;
 
     Candidates.Observations observations = Candidates.Observations.NONE;
 
@@ -168,8 +171,12 @@ public final class Attempt {
         beingFenced = server;
     }
 
-    public void setSelfFencedAt(@Nullable Moment moment) {
-        selfFencedAt = moment;
+    public void setRefusingSince(@Nullable Moment moment) {
+        refusingSince = moment;
+    }
+
+    public void setHasPrivilegedUsers(boolean has) {
+        hasPrivilegedUsers = has;
     }
 
     public void setAddressesOfOldMaster(List<HostPort> addresses) {

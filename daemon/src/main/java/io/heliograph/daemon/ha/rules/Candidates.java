@@ -6,6 +6,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -550,6 +551,12 @@ public final class Candidates {
             Condition condition =
                     missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
             return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));
+        }
+        if (cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED)) {
+            return Optional.of(new Fault(
+                    Kind.ERRANT_TRANSACTIONS,
+                    ServerClauses.mayHaveDiverged(Commands.acceptServer(cluster.alias(), server)),
+                    Condition.ERRANT_TRANSACTIONS));
         }
         GtidSet skipped = ErrantTransactions.skipped(cluster, probe, view);
         return skipped.isEmpty()

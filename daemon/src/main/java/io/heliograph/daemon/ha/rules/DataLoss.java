@@ -8,16 +8,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Bounds what a failover loses with asynchronous replication, from the evidence of all nodes. Times are ages in milliseconds, by monotonic
+ * What the replicas had not received when their master was last seen, from the evidence of all nodes. Times are ages in milliseconds, by monotonic
  * clocks.
  *
  * @param positions the master's GTID positions, newest first
- * @param deathMillis the master accepted no write after this time, unless it is isolated rather than dead
- * @param unfencedMillis if it is isolated, it may have accepted writes for this much longer
+ * @param deathMillis when the master was last seen. One that is isolated rather than dead has accepted writes since
  */
-public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis, long unfencedMillis) {
+public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
 
-    public static DataLoss of(List<MasterEvidence> evidence, Isolation isolation) {
+    public static DataLoss of(List<MasterEvidence> evidence) {
         long alive =
                 evidence.stream().mapToLong(MasterEvidence::aliveMillis).min().orElse(0);
         // a node that lost the master before another one's last sign of life was only cut off
@@ -31,16 +30,20 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
                         .flatMap(each -> each.positions().stream())
                         .sorted(Comparator.comparingLong(MasterEvidence.Position::ageMillis))
                         .toList(),
-                death,
-                isolation.unfencedMillis());
+                death);
     }
 
     /** The period whose writes a replica may lack; empty if it has none of the known positions. */
     Optional<Long> millis(ServerStatus replica) {
+        return millisUntil(deathMillis, replica);
+    }
+
+    /** As {@link #millis}, if the master accepted writes until this long ago. */
+    Optional<Long> millisUntil(long endMillis, ServerStatus replica) {
         return positions.stream()
                 .filter(each -> replica.retrieved().contains(each.gtids()))
                 .findFirst()
-                .map(each -> Math.max(0, each.ageMillis() - deathMillis) + unfencedMillis);
+                .map(each -> Math.max(0, each.ageMillis() - endMillis));
     }
 
     /** Whether a replica lacks a transaction that the master had this long ago. */
@@ -54,7 +57,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
     /** The oldest position that a candidate may have to lose at most {@code limitMillis}; empty if none is recent enough. */
     public Optional<GtidSet> minimum(long limitMillis) {
         return positions.stream()
-                .filter(each -> each.ageMillis() - deathMillis + unfencedMillis <= limitMillis)
+                .filter(each -> each.ageMillis() - deathMillis <= limitMillis)
                 .reduce((newer, older) -> older)
                 .map(MasterEvidence.Position::gtids);
     }

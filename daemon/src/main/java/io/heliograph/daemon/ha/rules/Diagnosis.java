@@ -88,13 +88,13 @@ public record Diagnosis(
     }
 
     /** For a master that this node, which has no quorum, must demote, but cannot. */
-    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error) {
+    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error, String command) {
         HostPort master = cluster.master().address();
         return alone(
                 cluster,
                 new Verdict(null, Condition.STALE_WRITABLE_SERVER, ConditionText.selfFencingFailed(master)),
                 error,
-                Commands.makeReadOnly(master));
+                command);
     }
 
     public static String selfFencingCause(HostPort unconfirmed) {
@@ -158,6 +158,11 @@ public record Diagnosis(
     private static Optional<ActiveCondition> faultOf(
             HostPort server, RegisteredCluster cluster, ClusterView view, Candidates candidates, long millis) {
         boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
+        if (isFormerMaster && view.get(server).bypassesReadOnly()) {
+            return Optional.of(
+                    new ActiveCondition(Condition.SPLIT_BRAIN, server, ConditionText.bypassesReadOnly(server), "")
+                            .withSeverity(Severity.CRITICAL));
+        }
         return ClusterHealth.ofOtherWritable(server, cluster.master().address(), view)
                 .or(() -> divergence(server, cluster, view))
                 .or(() -> candidates
@@ -227,6 +232,13 @@ public record Diagnosis(
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
             return explainRejoin(cluster, verdict, server, view);
         }
+        if (condition == Condition.UNREACHABLE_MASTER
+                && Membership.isMasterDead(server, Membership.knownFromLog(cluster), view)) {
+            return shown(
+                    verdict,
+                    ConditionText.DEATH_UNCONFIRMED,
+                    command(cluster, Condition.DEAD_MASTER, server, view, millis));
+        }
         Optional<HostPort> ahead =
                 condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
         if (ahead.isPresent()) {
@@ -257,7 +269,7 @@ public record Diagnosis(
         boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
         String usual = isMySql ? Advice.command(condition, alias, server) : "";
         return switch (condition) {
-            case WRITES_BLOCKED -> unblock(cluster, server, status);
+            case WRITES_BLOCKED -> restoreAcks(cluster, view, millis).orElseGet(() -> unblock(cluster, server, status));
             case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
                     ? usual
                     : Candidates.forSwitchover(cluster, view, millis).eligible().stream()
@@ -273,6 +285,21 @@ public record Diagnosis(
 
             default -> usual;
         };
+    }
+
+    /** A command that gives the waiting commits a replica, and so keeps the cluster protected. */
+    private static Optional<String> restoreAcks(RegisteredCluster cluster, ClusterView view, long millis) {
+        HostPort master = cluster.master().address();
+        return cluster.policy().semiSync().servers().stream()
+                .filter(server ->
+                        Objects.requireNonNull(view.get(master).server().blockedWrites())
+                                        .cause()
+                                == Cause.SEMI_SYNC_ACK)
+                .filter(server -> view.get(server).receiving()
+                        && cluster.isInMaintenance(server, millis)
+                        && !cluster.roles().has(server, Flag.MEMBER))
+                .findFirst()
+                .map(Commands::endMaintenance);
     }
 
     private static String unblock(RegisteredCluster cluster, HostPort master, ServerStatus status) {

@@ -4,7 +4,6 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
@@ -15,12 +14,9 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +35,6 @@ public final class Evidence {
     private final List<Sample<GtidSet>> positions = new ArrayList<>();
 
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
-    /** When each replica was first seen without a connection that could lead to the master. */
-    private final Map<HostPort, Moment> detachedSince = new HashMap<>();
 
     private MasterEvidence.SelfFencing selfFencing = MasterEvidence.SelfFencing.NONE;
     private Streak withoutSemiSync = new Streak();
@@ -74,31 +68,9 @@ public final class Evidence {
         }
     }
 
-    /**
-     * Records a replica's probe for self-fencing.
-     *
-     * @param view includes that probe
-     */
-    public void observeReplica(HostPort server, ClusterView view, Moment received) {
-
-        HostPort top = Replicas.topOf(server, view);
-        if (top.equals(master) || !view.isReachable(top)) {
-            detachedSince.remove(server);
-        } else {
-            detachedSince.putIfAbsent(server, received);
-        }
-    }
-
     /** Call for each sign of life of the master: a node that is cut off together with it learns nothing later. */
     public void setSelfFencing(MasterEvidence.SelfFencing current) {
         selfFencing = current;
-    }
-
-    /** Since when none of these replicas can have received from the master; empty if one may still do so. */
-    public Optional<Moment> detachedSince(Collection<HostPort> servers) {
-        return detachedSince.keySet().containsAll(servers)
-                ? servers.stream().map(detachedSince::get).max(Comparator.naturalOrder())
-                : Optional.empty();
     }
 
     private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {

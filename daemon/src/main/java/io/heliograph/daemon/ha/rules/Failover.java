@@ -80,13 +80,13 @@ final class Failover {
     List<Action> next() {
         return Round.firstOf(
                 this::checkForRival,
-                // a master that is back may stay, and then the hook must not fence it
-                () -> members.contains(master) ? List.of() : runPreFailoverHook(),
+                // a master that is back may stay, and then no hook runs
+                () -> members.contains(master) ? getUnderWay() : giveMasterUp(),
                 this::fenceReachableMaster,
                 this::stopReceivers,
                 this::keepReturnedMaster,
                 this::checkMayReplaceMaster,
-                this::runPreFailoverHook,
+                this::giveMasterUp,
                 this::confirmNoWriteIsElsewhere,
                 this::catchUpFromDonor,
                 this::drainCandidate,
@@ -106,26 +106,31 @@ final class Failover {
                         .toList();
     }
 
-    private List<Action> runPreFailoverHook() {
-        HostPort provisional =
-                chosen != null ? chosen : ranking.best(candidates).orElse(null);
-        List<Action> hook =
-                round.attempt().hooks().preFailover(round, reparent.to().equals(master) ? provisional : reparent.to());
-        if (hook.isEmpty()) {
-            return round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys());
-        }
-        return isAutomatic() ? Round.firstOf(this::checkStillDue, this::checkMayReplaceMaster, () -> hook) : hook;
+    private List<Action> giveMasterUp() {
+        Hooks hooks = round.attempt().hooks();
+        HostPort provisional = !reparent.to().equals(master)
+                ? reparent.to()
+                : chosen != null ? chosen : ranking.best(candidates).orElse(null);
+        boolean isBackReadOnly = members.contains(master) && !round.at(master).writable();
+        return Round.firstOf(
+                () -> ifStillDue(hooks.preFailover(round, provisional)),
+                () -> ifStillDue(getUnderWay()),
+                () -> round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys()),
+                () -> isBackReadOnly ? List.of() : ifStillDue(hooks.fence(round, provisional)));
     }
 
-    /** The hook may power the master off, and a veto can outlast the reasons for an automatic failover. */
-    private List<Action> checkStillDue() {
-        return Assessment.pause(
-                        cluster, round.state().pausedUntil(cluster), round.now().millis())
-                .map(pause -> List.<Action>of(new Action.Wait(pause)))
-                .orElse(
-                        round.isMasterDead() || round.isReachable(master)
-                                ? List.of()
-                                : Round.await(master, ServerClauses.NO_LONGER_DEAD, Commands.abort(cluster.alias())));
+    private List<Action> getUnderWay() {
+        return reparent.has(Reparent.Fact.UNDER_WAY) ? List.of() : List.of(new Action.GetUnderWay());
+    }
+
+    /** A hook can outlast the reasons for an automatic failover. */
+    private List<Action> ifStillDue(List<Action> step) {
+        if (step.isEmpty() || !isAutomatic()) {
+            return step;
+        }
+        return round.isMasterDead() || round.isReachable(master)
+                ? Round.firstOf(this::checkMayReplaceMaster, () -> step)
+                : Round.await(master, ServerClauses.NO_LONGER_DEAD, Commands.abort(cluster.alias()));
     }
 
     /** For a master that the operator replaces although it responds, for example because its commits hang. */
@@ -330,19 +335,19 @@ final class Failover {
     }
 
     private boolean needsPeersToFence() {
-        return isAutomatic() ? mayLoseData() : SelfFence.appliesTo(cluster) && !round.isReachable(master);
+        return isAutomatic() ? mayLoseData() : cluster.policy().isAsynchronous() && !round.isReachable(master);
     }
 
     /** Gives a node that is cut off together with the master the time to demote it; see {@link SelfFence}. */
     private List<Action> awaitSelfFencing() {
         Attempt attempt = round.attempt();
-        boolean isOver = attempt.receiversStopped.heldFor(Isolation.PROMOTION_DELAY)
-                || (attempt.selfFencedAt != null
-                        && !attempt.selfFencedAt.isAfter(round.sample().sent()));
+        boolean isOver = attempt.receiversStopped.heldFor(Isolation.PROMOTION_DELAY) || attempt.refusingSince != null;
         return isOver
                         || !SelfFence.appliesTo(cluster)
                         || round.isReachable(master)
-                        || attempt.hooks().hasPreFailoverSucceeded(reparent)
+                        || attempt.hooks()
+                                .fencedAt(reparent, round.now().monotonic())
+                                .isPresent()
                 ? List.of()
                 : Round.await(master, ServerClauses.AWAITING_SELF_FENCE, "");
     }
@@ -363,7 +368,7 @@ final class Failover {
 
     private List<Action> publishCandidate() {
         HostPort candidate = Objects.requireNonNull(chosen);
-        String loss = describeLoss(candidate);
+        String loss = new LossReport(round).describe(candidate);
         List<Step> steps = new ArrayList<>();
         steps.add(round.fencedStep());
         steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
@@ -407,7 +412,16 @@ final class Failover {
         return members.stream()
                 .filter(other ->
                         semiSyncReplicas.isEmpty() || semiSyncReplicas.contains(other) || replicas.canBeForced(other))
-                .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
+                .allMatch(other -> Replicas.contains(round.at(server), round.at(other))
+                        || (server.equals(master) && isAheadOnlyByErrant(other)));
+    }
+
+    /** Whether the returned master still has all of its own transactions that this errant replica has received. */
+    private boolean isAheadOnlyByErrant(HostPort replica) {
+        ServerStatus returned = round.at(master).server();
+        return cluster.roles().has(replica, RoleState.Flag.ERRANT)
+                && returned.executed()
+                        .contains(round.at(replica).server().retrieved().of(returned.id()));
     }
 
     private boolean isWithinLossLimit(HostPort server) {
@@ -468,10 +482,19 @@ final class Failover {
         List<HostPort> idle = reachableReplicas()
                 .filter(other -> replicas.canPassOn(other) && Replicas.isDrained(round.at(other)))
                 .toList();
+        HostPort instead = ranking.best(idle)
+                .filter(other -> !isForced() || !other.equals(reparent.to()))
+                .orElse(null);
+        if (instead != null && !Replicas.contains(round.at(instead), round.at(server))) {
+            // a command that loses data is not the next step while waiting would lose none
+            GtidSet lost = round.at(server)
+                    .server()
+                    .retrieved()
+                    .subtract(round.at(instead).server().retrieved());
+            return Round.await(server, ServerClauses.applyingWhatOthersLack(lost, force(instead)), "");
+        }
         return Round.await(
-                server,
-                ServerClauses.APPLYING_RELAY_LOG,
-                ranking.best(idle).map(this::force).orElse(abortIfMasterIsBack()));
+                server, ServerClauses.APPLYING_RELAY_LOG, instead == null ? abortIfMasterIsBack() : force(instead));
     }
 
     private String whyChosen(HostPort candidate) {
@@ -484,43 +507,6 @@ final class Failover {
         return equals.size() == 1 && candidates.size() > 1
                 ? TimelineText.RECEIVED_MOST
                 : ranking.reason(candidate, equals);
-    }
-
-    /** What the new master lacks, as far as any node has seen; empty if nothing is known to be lost. */
-    private String describeLoss(HostPort candidate) {
-        ServerStatus promoted = round.at(candidate).server();
-        List<String> parts = new ArrayList<>();
-        GtidSet lost = round.loss().transactions(promoted);
-        for (HostPort server : round.view().reachable()) {
-            lost = lost.union(round.at(server)
-                    .server()
-                    .retrieved()
-                    .subtract(round.at(server).errant())
-                    .subtract(promoted.retrieved()));
-        }
-        // only for a protected cluster do the nodes check that the master's commits keep waiting for ACKs
-        boolean isProven = !mayLoseData()
-                && reparent.semiSync().requiredAcks() > 0
-                && cluster.roles().isProtected()
-                && (isAutomatic() || areSemiSyncReplicasVerified());
-        if (!lost.isEmpty()) {
-            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, isProven));
-        }
-        if (!isProven && !round.isReachable(master)) {
-            long unfenced = round.loss().unfencedMillis();
-            parts.add(round.loss()
-                    .millis(promoted)
-                    .map(millis -> TimelineText.lostPeriod(
-                            DataLoss.seconds(millis - unfenced), unfenced == 0, DataLoss.seconds(unfenced)))
-                    .orElse(TimelineText.LOST_UNKNOWN_PERIOD));
-        }
-        return String.join("; ", parts);
-    }
-
-    private boolean areSemiSyncReplicasVerified() {
-        return semiSyncReplicas().stream()
-                .allMatch(
-                        server -> round.isReachable(server) && Replicas.isVerified(cluster, server, round.at(server)));
     }
 
     /** No candidate can catch up with such a replica, and none has to: it is not in the semi-sync set. */

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Fact;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -11,6 +12,7 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hooks of one {@link Attempt}: which one is due, and what its result means. The phases order them under any leader, because the
- * publication waits for the first two, and the phase {@code DONE} for the third. The {@link Reparent.Progress} saves the next leader a second run.
+ * publication waits for the first three, and the phase {@code DONE} for the last. The {@link Reparent.Progress} saves the next leader a second run.
  */
 public final class Hooks {
 
@@ -60,20 +62,27 @@ public final class Hooks {
     /** What the log and this leader know about the hooks of a reparent; it waits for nothing. */
     public Reparent.Progress progress(Reparent reparent) {
         Result postPromote = results.get(Hook.POST_PROMOTE);
+        Set<Fact> facts = new HashSet<>(reparent.progress().facts());
+        success(Hook.PRE_FAILOVER).ifPresent(ended -> facts.add(Fact.PRE_FAILOVER_SUCCEEDED));
+        success(Hook.FENCE).ifPresent(ended -> facts.add(Fact.FENCE_SUCCEEDED));
         return new Reparent.Progress(
-                reparent.progress().needsPreFailover(),
-                hasPreFailoverSucceeded(reparent),
+                facts,
                 postPromote == null
                         ? reparent.progress().postPromoteFailure()
                         : postPromote.failure.isEmpty() ? "" : describe(postPromote.run, postPromote.failure),
                 null);
     }
 
-    /** Whether the pre-failover hook has exited with 0 in this reparent, under any leader. A failure that force overrides does not count. */
-    boolean hasPreFailoverSucceeded(Reparent reparent) {
-        Result result = results.get(Hook.PRE_FAILOVER);
-        return (result != null && result.failure.isEmpty())
-                || reparent.progress().hasPreFailoverSucceeded();
+    /** When a hook exited with 0 under this leader. A failure that force overrides does not count. */
+    private Optional<Moment> success(Hook hook) {
+        return Optional.ofNullable(results.get(hook))
+                .filter(result -> result.failure.isEmpty())
+                .map(Result::ended);
+    }
+
+    /** The time by which the fence hook had succeeded: {@code now} if an earlier leader ran it; empty if it has not. */
+    Optional<Moment> fencedAt(Reparent reparent, Moment now) {
+        return success(Hook.FENCE).or(() -> Optional.of(now).filter(unused -> reparent.has(Fact.FENCE_SUCCEEDED)));
     }
 
     boolean isConfigured(Hook hook) {
@@ -87,10 +96,19 @@ public final class Hooks {
      */
     List<Action> preFailover(Round round, @Nullable HostPort candidate) {
         Reparent reparent = round.reparent();
-        boolean isRequired =
-                isConfigured(Hook.PRE_FAILOVER) || reparent.progress().needsPreFailover();
-        return isRequired && !hasPreFailoverSucceeded(reparent)
+        boolean isRequired = isConfigured(Hook.PRE_FAILOVER) || reparent.has(Fact.NEEDS_PRE_FAILOVER);
+        return isRequired && !reparent.has(Fact.PRE_FAILOVER_SUCCEEDED)
                 ? await(round, new Action.RunHook(Hook.PRE_FAILOVER, candidate))
+                : List.of();
+    }
+
+    /** As {@link #preFailover}: empty once the failover may continue without the old master. */
+    List<Action> fence(Round round, @Nullable HostPort candidate) {
+        Reparent reparent = round.reparent();
+        boolean isRequired =
+                (isConfigured(Hook.FENCE) || reparent.has(Fact.NEEDS_FENCE)) && !reparent.has(Fact.SKIPS_FENCE);
+        return isRequired && !reparent.has(Fact.FENCE_SUCCEEDED)
+                ? await(round, new Action.RunHook(Hook.FENCE, candidate))
                 : List.of();
     }
 
@@ -114,33 +132,45 @@ public final class Hooks {
         Reparent reparent = round.reparent();
         String alias = round.cluster().alias();
 
-        boolean isVeto = run.hook() == Hook.PRE_FAILOVER;
-        boolean isOverridden = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
-                || (reparent.kind() == Reparent.Kind.FORCED_SWITCHOVER && isVeto);
         Result result = results.get(run.hook());
-        if (result != null && (result.failure.isEmpty() || isOverridden)) {
+        if (result != null && (result.failure.isEmpty() || mayFail(run.hook(), reparent))) {
             return List.of();
         }
         round.attempt().stopClock(round.now().monotonic());
-        if (result == null) {
-            return List.of(
-                    run, new Action.Wait(new Blocker(Blocker.Kind.WAITING, TimelineText.hookRunning(run.hook()))));
-        }
-        String problem = TimelineText.hookFailed(run.hook(), result.failure);
+
         // the command names the candidate, unless it is provisional, or would be refused by now
-        boolean isChosen = (!isVeto || !reparent.to().equals(reparent.from()))
+        boolean isChosen = (run.hook() == Hook.PRE_PROMOTE || !reparent.to().equals(reparent.from()))
                 && round.candidates().canBeForced(Objects.requireNonNull(run.newMaster()));
         HostPort candidate = isChosen ? run.newMaster() : null;
+        if (result == null) {
+            String wayPast = reparent.isFailover() ? Commands.failoverWithoutHooks(alias, candidate) : "";
+            return List.of(
+                    run,
+                    new Action.Wait(new Blocker(Blocker.Kind.WAITING, TimelineText.hookRunning(run.hook(), wayPast))));
+        }
         if (!reparent.isFailover()) {
             return round.rollBack(TimelineText.hookAbortsSwitchover(
                     run.hook(), result.failure, Commands.switchover(alias, candidate)));
         }
         List<Action> actions = new ArrayList<>();
-        actions.add(new Action.Wait(
-                new Blocker(Blocker.Kind.HOOK_VETO, null, problem, Commands.forceFailover(alias, candidate))));
+        actions.add(new Action.Wait(new Blocker(
+                Blocker.Kind.HOOK_VETO,
+                null,
+                TimelineText.hookFailed(run.hook(), result.failure),
+                Commands.forceFailover(alias, candidate))));
         if (round.now().monotonic().isAfter(result.ended.plus(RETRY_INTERVAL))) {
             actions.add(run);
         }
         return actions;
+    }
+
+    /** A lossless failover does not need the fence hook, which is likely to fail when the old master's data centre has died. */
+    private static boolean mayFail(Hook hook, Reparent reparent) {
+        return switch (reparent.kind()) {
+            case FORCED_FAILOVER -> true;
+            case FORCED_SWITCHOVER -> hook == Hook.PRE_FAILOVER;
+            case AUTOMATIC_FAILOVER -> hook == Hook.FENCE && reparent.semiSync().requiredAcks() > 0;
+            case SWITCHOVER, MANUAL_FAILOVER -> false;
+        };
     }
 }

@@ -37,14 +37,16 @@ public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVan
         if (contact == null) {
             return new Isolation(lastKnown, false, false);
         }
-        String dataCentre = dataCentreOfMaster(cluster);
+        return new Isolation(lastKnown, !contact.nodes().containsAll(lastKnown.nodes()), isRefusing(cluster, contact));
+    }
+
+    /** Whether the master's port refuses every node, or one beside it: a firewall between two data centres can reject connections, too. */
+    public static boolean isRefusing(RegisteredCluster cluster, NodeContact contact) {
         List<Report> refused = contact.round().value().stream()
                 .filter(report -> isRefusing(cluster, report))
                 .toList();
-        // a firewall between two data centres can reject connections, too
-        boolean isRefusing = refused.size() == contact.voters()
-                || refused.stream().anyMatch(report -> report.dataCentre().equals(dataCentre));
-        return new Isolation(lastKnown, !contact.nodes().containsAll(lastKnown.nodes()), isRefusing);
+        return refused.size() == contact.voters()
+                || refused.stream().anyMatch(report -> report.dataCentre().equals(dataCentreOfMaster(cluster)));
     }
 
     private static boolean isRefusing(RegisteredCluster cluster, Report report) {
@@ -61,10 +63,5 @@ public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVan
                 .placement()
                 .dataCentres()
                 .get(cluster.master().address());
-    }
-
-    /** For how long the master may have accepted writes after the majority lost it. */
-    public long unfencedMillis() {
-        return hasNodeVanished ? SelfFence.TIMEOUT.toMillis() : 0;
     }
 }

@@ -3,12 +3,14 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -354,7 +356,7 @@ public final class Preflight {
             return null;
         }
         SemiSync semiSync = semiSync(to);
-        return Reparent.of(
+        Reparent reparent = Reparent.of(
                 request.kind(),
                 from,
                 request.isFailover() && request.candidate() == null ? from : to,
@@ -366,6 +368,10 @@ public final class Preflight {
                         Replicas.runningAppliers(view),
                         ""),
                 request.reason());
+        return request.skipsHooks()
+                ? reparent.with(Reparent.Fact.SKIPS_HOOKS)
+                        .with(List.of(new Step(millis, Step.Type.HOOK, TimelineText.HOOKS_SKIPPED)))
+                : reparent;
     }
 
     private SemiSync semiSync(HostPort to) {

@@ -46,8 +46,11 @@ final class Promotion {
                         this::finishPromotion,
                         this::checkForRival,
                         this::fenceOldMaster,
+                        this::replaceSelfFencedSign,
                         this::promoteMaster)
-                : complete(reconciling.isEmpty() && round.at(master).writable() && !isAnyServerBusy());
+                : complete(reconciling.stream().allMatch(Action.AwaitLeaseRenewal.class::isInstance)
+                        && round.at(master).writable()
+                        && !isAnyServerBusy());
     }
 
     // ---- promoting
@@ -81,6 +84,13 @@ final class Promotion {
                         .filter(server -> !server.equals(master) && Replicas.isPromoted(round.at(server)))
                         .flatMap(server -> Round.run(server, new Operation.Fence()).stream())
                         .toList();
+    }
+
+    /** Without a lease, the node that has fenced the master would take the promotion for the operator's, and never fence it again. */
+    private List<Action> replaceSelfFencedSign() {
+        return SelfFence.hasFenced(round.at(master)) && attempt.errorOf(master).isEmpty()
+                ? round.roles().renewLease()
+                : List.of();
     }
 
     private List<Action> promoteMaster() {

@@ -6,7 +6,11 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.stream.Stream;
@@ -53,8 +57,17 @@ final class Publication {
         SemiSync inherited = reparent.baseline().semiSync();
         boolean mayBlockCommits =
                 inherited.requiredAcks() > 0 && inherited.timeoutMillis() > Roles.ORDINARY_TIMEOUT_MILLIS;
-        next = next.with(master, Flag.ENABLE_EVENTS)
-                .set(master, mayBlockCommits && !cluster.policy().isLossless(), Flag.ENABLE_SEMI_SYNC)
+        // an interrupted fence can have turned semi-sync off, and a master that is still writable is not promoted
+        boolean hasLostSemiSync = inherited.requiredAcks() > 0
+                && round.at(master).writable()
+                && !round.at(master).server().isSemiSyncMaster();
+        next = withPossibleDivergence(next)
+                .with(master, Flag.ENABLE_EVENTS)
+                .set(
+                        master,
+                        (mayBlockCommits || hasLostSemiSync)
+                                && !cluster.policy().isLossless(),
+                        Flag.ENABLE_SEMI_SYNC)
                 .withRun(
                         master,
                         cluster.policy().isAutomatic()
@@ -62,6 +75,29 @@ final class Publication {
                                 : "");
         next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
+    }
+
+    /** A master that has lost transactions reuses their GTIDs. A replica that has the lost ones would then skip the new ones, and show no sign of it. */
+    private RoleState withPossibleDivergence(RoleState state) {
+        ServerStatus status = round.at(master).server();
+        RoleState next = state;
+        for (HostPort server : round.servers()) {
+            ServerHistory history = round.probes().get(server).history();
+            GtidSet lost = round.loss()
+                    .transactions(status)
+                    .union(history.received().position().subtract(status.executed()))
+                    .of(status.id());
+            if (master.equals(old)
+                    && !lost.isEmpty()
+                    && !round.isReachable(server)
+                    && !round.view().isAlias(server)
+                    && !state.has(server, Flag.REPLACED)
+                    && history.receivedMillis()
+                            <= round.probes().get(old).history().aliveMillis() + ClusterView.FRESH.toMillis()) {
+                next = next.with(server, Flag.MAY_HAVE_DIVERGED);
+            }
+        }
+        return next;
     }
 
     /** Marks every address of the old master: a virtual one will lead to the new master, and the server then responds only at its own. */
@@ -84,8 +120,13 @@ final class Publication {
         }
         String recorded =
                 cluster.policy().isAutomatic() ? cluster.roles().of(old).run() : "";
+        // a restore can have brought an earlier process back into the log
+        String seen = round.probes().get(old).history().written().run();
         return recorded.isEmpty()
-                ? Replicas.known(cluster, old).map(KnownServer::run).orElse("")
+                ? Replicas.known(cluster, old)
+                        .map(KnownServer::run)
+                        .filter(seen::equals)
+                        .orElse("")
                 : recorded;
     }
 

@@ -65,6 +65,7 @@ public final class RoleMemory {
         private SemiSyncSet.@Nullable Claim claim;
         private @Nullable GtidSet marker;
         private @Nullable Moment markerHungAt;
+        private boolean hasMarkerHung;
         private @Nullable Set<String> disabledEvents;
         private boolean hasUnknownEvents;
         private boolean hasEnabledEvents;
@@ -73,6 +74,7 @@ public final class RoleMemory {
     private final PurgedGtids purged = new PurgedGtids();
 
     private Work work = new Work();
+    private boolean renewsLease;
 
     /** The replicas that had enabled scheduled events when those were last read. */
     private final Set<HostPort> runningEvents = new HashSet<>();
@@ -94,6 +96,11 @@ public final class RoleMemory {
     }
 
     // ---- inputs
+
+    /** True for a cluster with self-fencing, while a node is cut off. */
+    public void setRenewsLease(boolean renews) {
+        renewsLease = renews;
+    }
 
     /** Call when the term, the master or the reparent has changed. */
     public void forgetWork() {
@@ -185,7 +192,11 @@ public final class RoleMemory {
         if (operation instanceof Operation.WriteMarker) {
             // the claim cannot have changed: no round reads a server while an operation runs on it
             work.marker = (GtidSet) value;
-            work.markerHungAt = outcome == Outcome.State.ERROR ? result.received() : null;
+            boolean hasHung = outcome == Outcome.State.ERROR;
+            // one that has queued behind commits which were already stuck says nothing about the replicas
+            work.markerHungAt =
+                    hasHung && (before.waitingCommits() == 0 || work.hasMarkerHung) ? result.received() : null;
+            work.hasMarkerHung = hasHung;
         } else if (operation instanceof Operation.DisableEvents) {
             runningEvents.remove(server); // after a failure, the next read finds them again
         } else if (value == null) {
@@ -230,6 +241,10 @@ public final class RoleMemory {
     }
 
     // ---- the master
+
+    boolean renewsLease() {
+        return renewsLease;
+    }
 
     boolean hasLackedAcksFor(Duration duration) {
         return lacksAcks.heldFor(duration);

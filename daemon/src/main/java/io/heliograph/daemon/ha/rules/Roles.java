@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
@@ -62,6 +63,9 @@ public final class Roles {
     /** With at most this semi-sync timeout, the default of the servers, a master without ACKs is left to fall back by itself. */
     static final long ORDINARY_TIMEOUT_MILLIS = 10_000;
 
+    /** Well below the lease of {@link SelfFence}, which must survive a round that waits for a slow server. */
+    private static final Duration LEASE_INTERVAL = Duration.ofMillis(400);
+
     private static final List<Action> POLL = List.of(new Action.Poll());
 
     private final RegisteredCluster cluster;
@@ -108,11 +112,13 @@ public final class Roles {
             return List.of(new Action.CommitRoles(next));
         }
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
+        actions.addAll(disconnectPrivilegedWriters());
         actions.addAll(
                 cluster.isChangingMaster()
                         ? prefetchPurgedGtids()
                         : Round.firstOf(semiSync::releaseCommits, this::maintainMaster));
         if (hasWritableMaster()) {
+            actions.addAll(maintainSign());
             replicas().forEach(server -> actions.addAll(maintainReplica(server)));
         }
         return actions.stream().distinct().toList();
@@ -183,8 +189,11 @@ public final class Roles {
     /** A failover stops the receivers. The log lists them first, also that of a replica which has returned since the failover began. */
     private RoleState withReceiversToRestartAfterFailover(RoleState current) {
         RoleState next = current;
-        if (cluster.isDemoting()
-                && Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
+        Reparent reparent = cluster.reparentOrNull();
+        if (reparent != null
+                && cluster.isDemoting()
+                && reparent.isFailover()
+                && reparent.has(Reparent.Fact.UNDER_WAY)) {
             for (HostPort server : replicas()) {
                 next = master.equals(at(server).source()) && Replicas.isReceiverStarted(at(server))
                         ? next.with(server, Flag.START_RECEIVER)
@@ -318,6 +327,16 @@ public final class Roles {
                 .toList();
     }
 
+    /** MariaDB has no {@code super_read_only}. Only its GTID position shows whether a fence works. */
+    private List<Action> disconnectPrivilegedWriters() {
+        return replicas().stream()
+                .filter(server -> state.has(server, Flag.REPLACED)
+                        && !at(server).writable()
+                        && probes.get(server).bypassesReadOnly())
+                .flatMap(server -> Round.run(server, new Operation.DisconnectClients()).stream())
+                .toList();
+    }
+
     /** The log has no process for a master that failed in the first moments of its monitoring. */
     private boolean mayBeRecordedProcess(HostPort server) {
         String recorded = state.of(server).run();
@@ -332,6 +351,28 @@ public final class Roles {
         return at(master).writable()
                 ? Round.firstOf(semiSync::maintainMaster, this::inheritSemiSync, this::enableEvents)
                 : List.of();
+    }
+
+    /** Keeps a node that is cut off from self-fencing. That node may not know of a pause or maintenance, so neither matters. */
+    private List<Action> maintainSign() {
+        ServerStatus status = at(master).server();
+        if (!memory.renewsLease()) {
+            return removeSign(master);
+        }
+        boolean isFresh = status.sign() instanceof Sign.Lease lease
+                && Math.abs(status.clockMillis() - lease.readAt()) < LEASE_INTERVAL.toMillis();
+        return isFresh ? List.of(new Action.AwaitLeaseRenewal()) : renewLease();
+    }
+
+    List<Action> renewLease() {
+        return Round.run(
+                master, new Operation.SetSign(new Sign.Lease(at(master).server().clockMillis())));
+    }
+
+    private List<Action> removeSign(HostPort server) {
+        return at(server).server().sign().equals(Sign.NONE)
+                ? List.of()
+                : Round.run(server, new Operation.SetSign(Sign.NONE));
     }
 
     private boolean inheritsSemiSync() {
@@ -377,7 +418,8 @@ public final class Roles {
                 () -> startThreads(server),
                 () -> restartEndedReceiver(server),
                 () -> makeReadOnly(server),
-                () -> disableEvents(server));
+                () -> disableEvents(server),
+                () -> mayChange(server) ? removeSign(server) : List.of());
     }
 
     private List<Action> rejoin(HostPort server) {

@@ -117,14 +117,11 @@ public record Round(
         return new Step(now.millis(), type, text);
     }
 
-    /** The step that says how the old master is fenced; valid once the pre-promote hook or the publication is due. */
+    /** The step that says whether and how the old master is fenced; valid once the pre-promote hook or the publication is due. */
     public Step fencedStep() {
-        HostPort old = reparent().from();
-        return step(
-                Step.Type.FENCED,
-                reparent().isFailover()
-                        ? TimelineText.receiversStopped(old, attempt.pendingFence)
-                        : TimelineText.readOnly(old));
+        return reparent().isFailover()
+                ? new LossReport(this).fencedStep()
+                : step(Step.Type.FENCED, TimelineText.readOnly(reparent().from()));
     }
 
     List<Action> rollBack(String cause) {

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.NodeContact;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a node without a quorum must demote the master of an asynchronous cluster. One object lasts for one loss of the quorum.
  *
  * <p>The master holds a lease, which the node renews by confirming that every promotable replica receives from it: the majority cannot
- * promote such a replica. This is the idea of Patroni's DCS failsafe mode. The majority's half of the protocol is in {@link Isolation}.
+ * promote such a replica. This is the idea of Patroni's DCS failsafe mode. A leader renews it with a {@link Sign.Lease}, but never once a
+ * failover has begun. So a failover may promote {@link Isolation#PROMOTION_DELAY} after it has stopped the receivers.
  */
 public final class SelfFence {
 
@@ -57,6 +60,8 @@ public final class SelfFence {
     private record Progress(String received, GtidSet masterGtids) {}
 
     private Moment notBefore;
+    private Sign lastLease = Sign.NONE;
+    private @Nullable Moment leaderLeaseEnd;
 
     /**
      * @param view this node's last probe results
@@ -85,9 +90,31 @@ public final class SelfFence {
         }
     }
 
-    /** Whether the cluster has automatic failover with a maximum data loss. */
+    /** Whether the cluster has automatic failover with self-fencing. */
     public static boolean appliesTo(RegisteredCluster cluster) {
-        return cluster.policy().isAutomatic() && cluster.policy().maxDataLossMillis() > 0;
+        return cluster.policy().isAsynchronous() && cluster.policy().isSelfFencing();
+    }
+
+    /** Whether a node has made this server read-only. Without the sign, {@code read_only} is the operator's. */
+    public static boolean hasFenced(ProbeResult server) {
+        return !server.writable() && server.server().sign().equals(Sign.SELF_FENCED);
+    }
+
+    /**
+     * Records the master's sign, and returns whether a leader has renewed the lease. Each sign counts once, so that a master whose clock is set back
+     * cannot prolong it.
+     *
+     * @param readAt when the query was sent
+     */
+    public boolean observeSign(ServerStatus master, Moment readAt, Moment now) {
+        if (master.sign() instanceof Sign.Lease lease
+                && !lease.equals(lastLease)
+                && lease.readAt() <= master.clockMillis()) {
+            lastLease = lease;
+            leaderLeaseEnd =
+                    readAt.plus(LEASE.minusMillis(Math.min(LEASE.toMillis(), master.clockMillis() - lease.readAt())));
+        }
+        return leaderLeaseEnd != null && leaderLeaseEnd.isAfter(now);
     }
 
     /**
@@ -150,7 +177,10 @@ public final class SelfFence {
         if (!isLocal && view.isDown(master)) {
             notBefore = now.plus(RECONNECT_TIME);
         }
-        if (notBefore.isAfter(round.sent()) || !withoutQuorum.heldFor(Duration.ZERO)) {
+        ProbeResult probe = view.get(master);
+        if (observeSign(probe.server(), now.plus(Duration.ofMillis(-probe.ageMillis())), round.sent())
+                || notBefore.isAfter(round.sent())
+                || !withoutQuorum.heldFor(Duration.ZERO)) {
             return Optional.empty();
         }
         return promotable.stream()

@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -75,6 +76,15 @@ public final class SetupCheck {
                 && cluster.monitoring().orElseThrow().servers().contains(server);
     }
 
+    /** Whether a server is being added to a cluster with automatic failover in order to be rejoined, which it can be only once it is listed. */
+    public static boolean awaitsRejoin(RegisteredCluster cluster, ClusterSettings next, ProbeResult server) {
+        return isAccepted(cluster, next, cluster.master().address())
+                && server.isReachable()
+                && !server.writable()
+                && server.source() == null
+                && server.server().isPromotable();
+    }
+
     private void chooseAckReplicas() {
         List<HostPort> replicas =
                 next.servers().stream().filter(server -> !server.equals(master)).toList();
@@ -94,10 +104,10 @@ public final class SetupCheck {
                 .forEach(ackReplicas::add);
         int needed = requiredAcks() + 1;
         List<HostPort> spare = replicas.stream()
-                .filter(server -> !ackReplicas.contains(server)
-                        && master.equals(view.get(server).source()))
-                .filter(server -> Candidates.hasUsableRelayLog(view.get(server))
-                        && status(server).supportsSemiSync())
+                .filter(server ->
+                        !ackReplicas.contains(server) && status(server).supportsSemiSync())
+                .filter(server -> awaitsRejoin(cluster, next, view.get(server))
+                        || (master.equals(view.get(server).source()) && Candidates.hasUsableRelayLog(view.get(server))))
                 .toList();
         // an operator who has set semi-sync up may have left replicas out on purpose
         boolean takesAll = (!isOn && !source.isSemiSyncMaster()) || ackReplicas.size() < needed;

@@ -20,6 +20,7 @@ import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -137,6 +138,18 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(server, admin -> () -> {
             admin.status();
             return admin.missingPrivileges(false);
+        });
+    }
+
+    /** Carries out {@link Call.ReadPrivilegedUsers}, on a connection of its own. */
+    public Outcome<List<String>> privilegedUsers(HostPort server) {
+        return withoutLock(server, admin -> () -> {
+            admin.status();
+            return admin.privilegedClients(Duration.ofMillis(50)).stream()
+                    .map(client -> client.split("@", 2)[0])
+                    .distinct()
+                    .sorted()
+                    .toList();
         });
     }
 

@@ -78,6 +78,8 @@ final class LiveEnvironment implements AutoCloseable {
     private final AdminThreads adminThreads = new AdminThreads();
     private final ExecutorService commitThreads = pool("commit", 4);
 
+    private volatile boolean isOverloaded;
+
     /**
      * @param undelivered the stores of this node that do not have a cluster's newest keys
      */
@@ -101,6 +103,8 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.replicaInterval(),
                         settings.blankAfter(),
                         settings.hooks().keySet(),
+                        settings.hookTimeout(),
+                        settings.failoverLimit(),
                         log.status().self(),
                         settings.dataCentre(),
                         this::isSameHost));
@@ -148,6 +152,10 @@ final class LiveEnvironment implements AutoCloseable {
         return statuses;
     }
 
+    boolean isOverloaded() {
+        return isOverloaded;
+    }
+
     private Event.LeadershipChanged leadership() {
         long voters = log.members().stream().filter(GroupMember::voting).count();
         return new Event.LeadershipChanged(leaderTerm(), Math.toIntExact(voters));
@@ -169,6 +177,8 @@ final class LiveEnvironment implements AutoCloseable {
             start(start.id(), start.call());
         } else if (effect instanceof Effect.Show show) {
             statuses.compute(show.alias(), (alias, before) -> show.status());
+        } else if (effect instanceof Effect.ShowOverload overload) {
+            isOverloaded = overload.isOverloaded();
         } else if (effect instanceof Effect.Log line) {
             LOG.atLevel(line.level()).log("{}", line.message());
         } else if (effect instanceof Effect.Release release) {
@@ -221,6 +231,8 @@ final class LiveEnvironment implements AutoCloseable {
             onServer(id, read.server(), () -> admins.missingPrivileges(read.server()));
         } else if (call instanceof Call.ReadEnabledEvents read) {
             onServer(id, read.server(), () -> admins.enabledEvents(read.server()));
+        } else if (call instanceof Call.ReadPrivilegedUsers read) {
+            onServer(id, read.server(), () -> admins.privilegedUsers(read.server()));
         } else if (call instanceof Call.ReadPurged read) {
             onServer(id, read.server(), () -> admins.purged(read.server()));
         } else if (call instanceof Call.TestReplicationLogin test) {

@@ -324,7 +324,9 @@ public final class ReparentPlanner {
                 if (candidate == null || status.isSemiSyncReplica()) {
                     status.promotionBlockers().forEach(report);
                 }
-            } else if (!candidate.isEligible() && !(isForced && candidate.isIgnorable())) {
+            } else if (!candidate.isEligible()
+                    && !(isForced && candidate.isIgnorable())
+                    && !SetupCheck.awaitsRejoin(cluster, next, view.get(address))) {
                 problems.add(Blocker.about(
                         candidate.blockers().get(0).kind(),
                         address,
@@ -519,7 +521,7 @@ public final class ReparentPlanner {
                     "the old master needs a replication user to rejoin: set topology.replication on every node");
         }
         if (!request.isFailover() && servers.statuses().containsKey(from)) {
-            for (String client : servers.get(from).privilegedClients()) {
+            for (String client : servers.get(from).privilegedClients(Duration.ofMillis(1_200))) {
                 preflight.block(
                         Kind.PRIVILEGED_CLIENT,
                         client

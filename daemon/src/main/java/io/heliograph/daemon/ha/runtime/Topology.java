@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -69,7 +70,8 @@ public final class Topology implements AutoCloseable {
             Duration replicaInterval,
             Duration blankAfter,
             Map<Hook, Path> hooks,
-            Duration hookTimeout) {}
+            Duration hookTimeout,
+            FailoverLimit failoverLimit) {}
 
     private final ReplicatedLog log;
     private final StateMachine machine;
@@ -134,6 +136,11 @@ public final class Topology implements AutoCloseable {
         Map<String, ClusterStatus> conditions = new HashMap<>(environment.statuses());
         conditions.values().removeIf(status -> status.conditions().isEmpty());
         return conditions;
+    }
+
+    /** Whether this node cannot keep up with its probes. Never blocks. */
+    public boolean isOverloaded() {
+        return environment.isOverloaded();
     }
 
     /** Types of database that this node has a login for. */

@@ -100,7 +100,9 @@ public record ClusterJson(LocalNode node, Topology topology) {
                 .filter(placement.dataCentres()::containsKey)
                 .forEach(server -> dataCentres.put(
                         server.toString(), placement.dataCentres().get(server)));
-        json.put("autoFailover", policy.isAutomatic()).put("strict", policy.isStrict());
+        json.put("autoFailover", policy.isAutomatic())
+                .put("strict", policy.isStrict())
+                .put("selfFencing", policy.isSelfFencing());
         long maxDataLoss = policy.maxDataLossMillis();
         json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
         json.put("failoverDelay", Durations.shortText(policy.timing().delayMillis()));

@@ -89,7 +89,7 @@ public record DryRuns(LocalNode node, Topology topology) {
             effects.addAll(describeRemainingBlockers(run, before, after));
         } else {
             effects.addAll(describeRestrictions(before, after));
-            describeReactionOrReparent(forecast, after, "").ifPresent(effects::add);
+            describeReactionOrReparent(forecast, before, "").ifPresent(effects::add);
             effects.addAll(describeRemainingBlockers(run, before, after));
             effects.addAll(describeReadiness(after, forecast.readiness()));
         }
@@ -240,7 +240,7 @@ public record DryRuns(LocalNode node, Topology topology) {
                 switch (forecast.reaction()) {
                     case FAILOVER -> "The master is dead, so this would trigger an automatic failover at once";
                     case FAILOVER_AFTER_DELAY -> "The master is unreachable, so an automatic failover can follow at any moment";
-                    case REPROMOTION -> "The master has restarted read-only, and would be made writable again at once";
+                    case REPROMOTION -> "The master is read-only after a restart or a self-fence, and would be made writable again at once";
                     case CONTINUE_FAILOVER -> "The running failover would no longer wait, and would replace the master";
                     case NONE -> forecast.holds().isEmpty()
                             ? ""
@@ -255,7 +255,16 @@ public record DryRuns(LocalNode node, Topology topology) {
         return describeReaction(forecast, prefix).or(() -> Optional.ofNullable(cluster.reparentOrNull())
                 .filter(ReparentApi::isPending)
                 .map(running -> new Effect(
-                        Severity.WARNING, prefix + "This would not abort the running " + ClusterJson.kind(running))));
+                        Severity.WARNING,
+                        prefix
+                                + (forecast.dryRun()
+                                                .after()
+                                                .clusters()
+                                                .get(cluster.alias())
+                                                .orElse(cluster)
+                                                .isReparenting()
+                                        ? "This would not abort the running " + ClusterJson.kind(running)
+                                        : "This would stop the failover, which has changed nothing yet"))));
     }
 
     private static List<Effect> describeReadiness(RegisteredCluster cluster, @Nullable Readiness readiness) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -83,8 +84,10 @@ record Headline(Statement worst, String others, List<Statement> problems) {
 
     /** Kinds of problems; of the same severity, the first is the worst. */
     private enum Kind {
+        FAILOVER_LIMIT("holds failovers back", "hold failovers back"),
         NO_MASTER("has no working master", "have no working master"),
         NO_LEADER("has no leader", "have no leader"),
+        UNREACHABLE_MASTER("has a master that the nodes cannot reach", "have masters that the nodes cannot reach"),
         ONLY_COPY("can lose writes", "can lose writes"),
         BLANKED("has no masters", "have no masters"),
         RESTORE_CONFLICT("needs a decision", "need a decision"),
@@ -95,6 +98,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         SILENT("does not respond", "do not respond"),
         STARTING("is starting", "are starting"),
         DOWN("is down", "are down"),
+        PROBES_LATE("are late", "are late"),
         CONDITION("needs attention", "need attention"),
         NOTIFICATIONS_FAILING("do not arrive", "do not arrive"),
 
@@ -139,6 +143,21 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     static Headline of(List<JsonNode> nodes, List<Cluster> clusters) {
         List<Problem> problems = new ArrayList<>();
         clusters.forEach(cluster -> add(cluster, problems));
+        List<String> held = clusters.stream()
+                .filter(cluster -> cluster.status()
+                        .filter(ClusterStatus::awaitsFailoverLimit)
+                        .isPresent())
+                .map(Cluster::alias)
+                .toList();
+        if (!held.isEmpty()) {
+            problems.removeIf(problem -> problem.kind == Kind.NO_MASTER && held.contains(problem.name));
+            problems.add(new Problem(
+                    Kind.FAILOVER_LIMIT,
+                    Severity.CRITICAL,
+                    "The group",
+                    ConditionText.heldByLimit(held),
+                    Commands.RELEASE_FAILOVERS));
+        }
         if (nodes.stream()
                 .noneMatch(node -> node.path("role").asText().equals("leader")
                         && node.path("hasQuorum").asBoolean())) {
@@ -243,8 +262,11 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     }
 
     private static Kind kindOf(ActiveCondition condition) {
-        if (condition.kind() == Condition.COMMITTING_ALONE) {
+        if (condition.kind() == Condition.COMMITTING_ALONE
+                || (condition.kind() == Condition.SPLIT_BRAIN && condition.severity() == Severity.CRITICAL)) {
             return Kind.ONLY_COPY;
+        } else if (condition.kind() == Condition.UNREACHABLE_MASTER) {
+            return Kind.UNREACHABLE_MASTER;
         }
         return condition.severity() == Severity.CRITICAL ? Kind.NO_MASTER : Kind.CONDITION;
     }

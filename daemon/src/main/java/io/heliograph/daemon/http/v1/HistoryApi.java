@@ -3,7 +3,9 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
@@ -70,6 +72,7 @@ public final class HistoryApi {
                     .put("revision", revision)
                     .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
             ClusterJson.addTimeline(change.timeline(), entry);
+            addMeasuredLoss(change, entry);
             ObjectNode delivered = entry.putObject("delivered");
             ArrayNode unreachable = entry.putArray("unreachable");
             times.forEach((member, stores) -> stores.ifPresentOrElse(
@@ -80,5 +83,24 @@ public final class HistoryApi {
                     () -> unreachable.add(member.id())));
             return entry;
         });
+    }
+
+    /** The measurement comes first in {@code dataLoss}, because it corrects what was known during the failover. */
+    private static void addMeasuredLoss(MasterChange change, ObjectNode entry) {
+        MeasuredLoss loss = change.loss();
+        if (loss == null) {
+            entry.putNull("measuredLoss");
+            return;
+        }
+        entry.putObject("measuredLoss")
+                .put("gtids", loss.gtids())
+                .put("count", loss.count())
+                .put("exact", loss.isExact());
+        if (loss.count() > 0 || entry.hasNonNull("dataLoss")) {
+            entry.put(
+                    "dataLoss",
+                    TimelineText.measuredLoss(change.from(), loss) + ". During the failover: "
+                            + entry.path("dataLoss").asText("no acknowledged write was lost"));
+        }
     }
 }

@@ -2,8 +2,10 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -11,15 +13,18 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. */
+/** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. Also releases the failovers that wait for the group's limit. */
 public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, DryRuns dryRuns) {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
@@ -35,6 +40,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         List<String> fields = List.of("for", "dryRun");
         router.addAsync("PUT", "/v1/pause", request -> pauseAll(request, Json.body(request.body(), fields)))
                 .addWithDryRun("DELETE", "/v1/pause", request -> pauseAll(request, Json.object()))
+                .addAsync("POST", "/v1/failover-limit/release", this::release)
                 .addAsync("PUT", pause, request -> pause(request, Json.body(request.body(), fields), null))
                 .addWithDryRun("DELETE", pause, request -> pause(request, Json.object(), null))
                 .addAsync("PUT", maintenance, request -> {
@@ -45,11 +51,11 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     }
 
     private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, ObjectNode body) {
-        Command command = service.pauseCommand("", null, duration(request, body), "");
+        Command.Pause command = service.pauseCommand("", null, duration(request, body), "");
         if (DryRuns.isRequested(request, body)) {
             return CompletableFuture.completedFuture(dryRuns.ofGroup(command));
         }
-        return writes.write(request, () -> service.append(command))
+        return writes.write(request, () -> append(command))
                 .thenApply(response -> response.withField(
                         "pausedUntil",
                         Json.object().textNode(ClusterJson.deadline(node.state().pausedUntil()))));
@@ -57,14 +63,45 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
 
     private CompletableFuture<ApiResponse> pause(ApiRequest request, ObjectNode body, @Nullable HostPort server) {
         String alias = request.path("alias");
-        Command command = service.pauseCommand(alias, server, duration(request, body), Fields.reason(body));
+        Command.Pause command = service.pauseCommand(alias, server, duration(request, body), Fields.reason(body));
         ClustersApi.requireMonitored(node, alias, server);
         if (DryRuns.isRequested(request, body)) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
         }
-        return writes.write(request, () -> service.append(command))
-                .thenCompose(
-                        response -> awaitExclusion(alias, server).thenApply(done -> json.withCluster(response, alias)));
+        return writes.write(request, () -> append(command)).thenCompose(response -> awaitExclusion(alias, server)
+                .thenApply(done -> json.withCluster(response, alias)));
+    }
+
+    /** Warns of each reparent that a pause has come too late for. */
+    private WriteOutcome append(Command.Pause pause) {
+        WriteOutcome outcome = service.append(pause);
+        if (!(outcome instanceof WriteOutcome.Committed done)
+                || pause.server() != null
+                || pause.until() <= pause.decidedAt()) {
+            return outcome;
+        }
+        return done.with(node.state().clusters().monitored().stream()
+                .filter(cluster -> cluster.isChangingMaster()
+                        && (pause.alias().isEmpty() || pause.alias().equals(cluster.alias())))
+                .flatMap(cluster -> Stream.ofNullable(cluster.reparentOrNull())
+                        .filter(reparent -> reparent.has(Reparent.Fact.UNDER_WAY))
+                        .map(reparent -> ConditionText.reparentContinues(ClusterJson.kind(reparent), cluster.alias())))
+                .toList());
+    }
+
+    private CompletableFuture<ApiResponse> release(ApiRequest request) {
+        Json.body(request.body(), List.of());
+        List<String> held = json.topology().statuses().entrySet().stream()
+                .filter(each -> each.getValue().awaitsFailoverLimit())
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+        if (held.isEmpty()) {
+            throw HttpProblem.conflict("no failover waits for the group's limit; see heliograph status");
+        }
+        return writes.write(
+                        request, () -> service.append(new Command.ReleaseFailovers(held, System.currentTimeMillis())))
+                .thenApply(response -> response.withField("released", Json.array(held)));
     }
 
     /** Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns instead. */

@@ -52,7 +52,10 @@ public record RejoinApi(LocalNode node, Topology topology, WriteService service,
                 .put("alias", alias)
                 .put("server", server.toString())
                 .put("master", master.toString());
-        if (view.get(server).receiving() && master.equals(view.get(server).source())) {
+        boolean isAttached = master.equals(view.get(server).source());
+        if (isAttached
+                && view.get(server).receiving()
+                && view.get(server).server().isReplicating()) {
             return ApiResponse.ok(json.put("outcome", "unchanged"));
         }
         Optional<Blocker> blocker = RejoinCheck.blocker(cluster, view, server);
@@ -69,7 +72,8 @@ public record RejoinApi(LocalNode node, Topology topology, WriteService service,
             return writes.render(outcome);
         }
         long now = System.currentTimeMillis();
-        if (node.state().pausedUntil(cluster) > now || cluster.isInMaintenance(server, now)) {
+        // a pause postpones the repointing, but not the start of threads that the operator has asked for
+        if (!isAttached && (node.state().pausedUntil(cluster) > now || cluster.isInMaintenance(server, now))) {
             return ApiResponse.ok(json.put("outcome", "pending"));
         }
         Polling.await(System.nanoTime() + TIMEOUT.toNanos(), 50, () -> !node.cluster(alias)

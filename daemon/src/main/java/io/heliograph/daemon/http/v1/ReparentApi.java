@@ -60,11 +60,16 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                             + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
         }
         ObjectNode body = Json.body(
-                request.body(), List.of("candidate", "dryRun", "expected", "force", "maxLostTransactions", "reason"));
+                request.body(),
+                List.of("candidate", "dryRun", "expected", "force", "maxLostTransactions", "reason", "skipHooks"));
+        if (Json.flag(body, "skipHooks") && !Json.flag(body, "force")) {
+            throw HttpProblem.badRequest("--skip-hooks needs --force, because nothing then fences the old master");
+        }
         Request wanted = Request.failover(
-                Fields.optionalAddress(body, "candidate").orElse(null),
-                Json.flag(body, "force"),
-                reason(body, Json.flag(body, "force") ? "forced failover" : "manual failover"));
+                        Fields.optionalAddress(body, "candidate").orElse(null),
+                        Json.flag(body, "force"),
+                        reason(body, Json.flag(body, "force") ? "forced failover" : "manual failover"))
+                .withSkipsHooks(Json.flag(body, "skipHooks"));
         return reparent(request, wanted, body);
     }
 
@@ -156,6 +161,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return reparent != null
                 && reparent.phase() == Reparent.Phase.REPOINTING
                 && clusters.topology().isConfigured(Hook.POST_PROMOTE)
+                && !reparent.has(Reparent.Fact.SKIPS_HOOKS)
                 && reparent.progress().postPromoteFailure() == null;
     }
 

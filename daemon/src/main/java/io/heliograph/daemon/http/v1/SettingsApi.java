@@ -145,6 +145,7 @@ public record SettingsApi(
                 && cluster.policy()
                         .withTiming(next.policy().timing())
                         .withStrict(next.policy().isStrict())
+                        .withSelfFencing(next.policy().isSelfFencing())
                         .equals(next.policy());
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())

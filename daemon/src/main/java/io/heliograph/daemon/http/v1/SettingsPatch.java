@@ -40,6 +40,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "autoFailover",
             "strict",
             "maxDataLoss",
+            "selfFencing",
             "failoverDelay",
             "cooldown",
             "noPromote",
@@ -91,6 +92,10 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             throw HttpProblem.badRequest(
                     "--strict needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
         }
+        if (policy.isSelfFencing() && policy.maxDataLossMillis() == 0) {
+            throw HttpProblem.badRequest(
+                    "--self-fencing needs a maximum data loss, because semi-sync fences the master by itself; add --max-data-loss 5s or --no-self-fencing");
+        }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
         return HttpProblem.valid("", () -> new ClusterSettings(kind, servers, policy, placement));
     }
@@ -125,6 +130,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
                 Json.text(body, "maxDataLoss")
                         .map(SettingsPatch::maxDataLossMillis)
                         .orElse(current.maxDataLossMillis()),
+                Fields.optionalFlag(body, "selfFencing").orElse(current.isSelfFencing()),
                 serverList("noPromote", current.noPromote(), servers),
                 timing(current.timing()));
     }

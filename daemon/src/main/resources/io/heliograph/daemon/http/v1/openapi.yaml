@@ -148,12 +148,13 @@ paths:
                 dataCentres: *dataCentres
                 monitor: { description: "false stops monitoring and drops all settings.", type: boolean }
                 autoFailover: { type: boolean }
-                maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover may lose the writes of this period, from 3s to 50s. none or 0s: semi-sync must prove that none is lost." }
+                maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover promotes a replica only if it lacked at most this period when the master was last seen, from 3s to 50s. A master that is only cut off loses more, until it is fenced. none or 0s: semi-sync must prove that none is lost." }
                 failoverDelay: { type: string, example: "30s", description: "How long the master must be dead before an automatic failover, from 1400ms to 10m. default: 1400ms." }
                 cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
+                selfFencing: { type: boolean, description: "With maxDataLoss: a node that is cut off together with the master makes it read-only. Off by default." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
@@ -196,6 +197,7 @@ paths:
                 noPromote: *servers
                 prefer: *servers
                 strict: { type: boolean }
+                selfFencing: { type: boolean }
                 sameDcOnly: { type: boolean }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
@@ -349,6 +351,12 @@ paths:
       x-role: write
       parameters: [{ $ref: "#/components/parameters/dryRun" }]
       responses: *writeOrDryRun
+  /v1/failover-limit/release:
+    post:
+      operationId: releaseFailovers
+      summary: Start the automatic failovers that wait for the group's limit; 409 if none does
+      x-role: write
+      responses: *write
   /v1/clusters/{alias}/promotion:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
@@ -408,6 +416,7 @@ paths:
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 force: { type: boolean, description: "Overrides every ignorable blocker." }
+                skipHooks: { description: "Needs force. Run no hook, and kill one that is running.", type: boolean }
                 maxLostTransactions: { description: "Respond with 409 if lostTransactions is higher than this, its value in a dry run.", type: integer, minimum: 0 }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
@@ -863,6 +872,7 @@ components:
         serverChanges: { description: "After enabling automatic failover: what was set on the database servers, one line for each step.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
         master: { description: "After a declaration; null while the cluster waits for its first master.", type: [string, "null"] }
+        released: { description: The clusters whose failovers were released., type: array, items: { type: string } }
         pausedUntil: { description: After pausing or resuming all clusters., $ref: "#/components/schemas/Deadline" }
       required: [revision, outcome, changed, entries, delivered]
       additionalProperties: false
@@ -908,6 +918,7 @@ components:
         dataCentres: *dataCentres
         autoFailover: { const: true }
         strict: { const: true }
+        selfFencing: { const: true }
         maxDataLoss: { type: string }
         failoverDelay: { type: string }
         cooldown: { type: string }
@@ -940,6 +951,7 @@ components:
         dataCentres: { description: Declared data centre by server., type: object, additionalProperties: { type: string } }
         autoFailover: { type: boolean }
         strict: { type: boolean }
+        selfFencing: { type: boolean }
         protected: { description: "Whether the semi-sync set has every acknowledged write, so that an automatic failover may rely on it; null without lossless automatic failover.", type: [boolean, "null"] }
         semiSyncSet: { description: The replicas that may send semi-sync ACKs., type: array, items: { $ref: "#/components/schemas/HostPort" } }
         rejoining: { description: "Servers that the leader repoints to the master as soon as it can, such as a dead old master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
@@ -954,7 +966,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, strict, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1155,7 +1167,7 @@ components:
       required: [id, kind, from, to, phase, reason, errantServers, outageMillis, dataLoss, timeline]
       additionalProperties: false
     OutageMillis: { description: "From the step writes-stopped to the step promoted; null unless the timeline has both.", type: [integer, "null"] }
-    DataLoss: { description: "The text of the step data-loss; null without one.", type: [string, "null"] }
+    DataLoss: { description: "The text of the step data-loss; null without one. In the history, the measuredLoss precedes it.", type: [string, "null"] }
     Timeline:
       description: "The steps of a switchover or failover, in the order in which they were recorded. Empty for other changes of master."
       type: array
@@ -1164,7 +1176,7 @@ components:
         type: object
         properties:
           time: { description: By the clock of the node that recorded it., type: string, format: date-time }
-          type: { enum: [writes-stopped, started, hook, fenced, candidate-chosen, data-loss, published, promoted, repointed, blocked, aborted, completed] }
+          type: { enum: [writes-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, repointed, blocked, aborted, completed] }
           text: { type: string }
         required: [time, type, text]
         additionalProperties: false
@@ -1225,7 +1237,7 @@ components:
         candidate: { description: "It would be promoted, unless another candidate has received more by then.", $ref: "#/components/schemas/HostPort" }
         reason: { description: Why the candidate ranks first., type: string }
         candidates: { description: All replicas that it may promote., type: array, minItems: 1, items: { $ref: "#/components/schemas/HostPort" } }
-        worstCaseLossMillis: { description: "The period of acknowledged writes that may be lost; 0 with semi-sync.", type: integer }
+        worstCaseLossMillis: { description: "The total period of acknowledged writes that may be lost; 0 with semi-sync; null if no fence bounds it.", type: [integer, "null"] }
         warnings: { description: Failures that would block the failover or lose more., type: array, items: { type: string } }
         blockers: { description: The most important first., type: array, minItems: 1, items: { $ref: "#/components/schemas/Blocker" } }
       required: [automatic, ready]
@@ -1238,7 +1250,7 @@ components:
             master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
-            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, unprotected, hook-veto, asynchronous,
+            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
             split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
@@ -1286,7 +1298,16 @@ components:
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
-      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, dataLoss, timeline]
+        measuredLoss:
+          description: "The transactions that the old master of a failover had on its return, and that the cluster lacks; null until then."
+          type: [object, "null"]
+          properties:
+            gtids: { description: "In MySQL's notation; for MariaDB, DOMAIN-SERVER_ID:FIRST-LAST.", type: string }
+            count: { type: integer }
+            exact: { description: "False if a restart or a rebuild can have removed further transactions from that server.", type: boolean }
+          required: [gtids, count, exact]
+          additionalProperties: false
+      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, dataLoss, measuredLoss, timeline]
       additionalProperties: false
     Member:
       type: object
@@ -1387,7 +1408,7 @@ components:
           items:
             type: object
             properties:
-              condition: { enum: [restore-conflict, certificate-expired, certificate-expires, configuration-invalid, configuration-changed, dns-mismatch, notifications-failing] }
+              condition: { enum: [restore-conflict, certificate-expired, certificate-expires, configuration-invalid, configuration-changed, dns-mismatch, notifications-failing, probes-late] }
               reason: { type: string }
               command: { type: string }
             required: [condition, reason, command]

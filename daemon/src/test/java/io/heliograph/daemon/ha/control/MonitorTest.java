@@ -124,11 +124,13 @@ class MonitorTest {
                 named,
                 clusters,
                 Map.of(),
-                false,
+                Set.of(),
                 Set.of(),
                 "dc1",
                 Set.of(),
-                "dc1");
+                "dc1",
+                true,
+                false);
     }
 
     private ClusterStatus status() {
@@ -462,9 +464,12 @@ class MonitorTest {
         rounds(200);
         node.publish("orders", DB3);
         observed = Map.of(
-                DB1, ProbeResult.without(State.UNREACHABLE, ""),
-                DB2, ProbeResult.reachable(false, DB1, false),
-                DB3, ProbeResult.without(State.UNREACHABLE, ""));
+                DB1,
+                ProbeResult.without(State.UNREACHABLE, ""),
+                DB2,
+                ProbeResult.reachable(false, DB3, false),
+                DB3,
+                ProbeResult.without(State.REFUSING, ""));
         rounds(18);
         assertThat(isBlank()).isFalse();
         rounds(10);

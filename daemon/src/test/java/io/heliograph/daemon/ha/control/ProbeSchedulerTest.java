@@ -332,11 +332,13 @@ class ProbeSchedulerTest {
                         Map.of("orders", DB2),
                         Map.of(),
                         Map.of(),
-                        false,
+                        Set.of(),
                         Set.of(),
                         "dc1",
                         Set.of(),
-                        "dc1")));
+                        "dc1",
+                        true,
+                        false)));
         runFor(2);
         assertThat(report().changed()).isEmpty();
         assertThat(report().differences()).isEmpty();

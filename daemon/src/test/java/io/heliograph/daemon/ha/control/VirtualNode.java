@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
@@ -67,6 +68,8 @@ final class VirtualNode {
                 Duration.ofSeconds(5),
                 blankAfter,
                 Set.of(),
+                Duration.ofSeconds(30),
+                FailoverLimit.DEFAULT,
                 "dc1",
                 "dc1",
                 (server, host) -> server.host().equals(host));

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +37,7 @@ class ConditionsTest {
     private static final Blocker FIRST = new Blocker(Blocker.Kind.PAUSED, null, "first cause", "heliograph resume");
     private static final Readiness BLOCKED =
             new Readiness.Blocked(List.of(FIRST, new Blocker(Blocker.Kind.COOLDOWN, "second cause")));
-    private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0, List.of());
+    private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0L, List.of());
     private static final ClusterView VIEW = ClusterView.of(ClusterView.Basis.MAJORITY, List.of(), Map.of());
 
     private static RegisteredCluster cluster(HostPort master, FailoverPolicy policy, @Nullable Reparent running) {
@@ -71,7 +72,7 @@ class ConditionsTest {
                 AUTOMATIC,
                 waitingFor == null
                         ? reparent
-                        : reparent.with(new Reparent.Progress(false, false, null, waitingFor.toWait())));
+                        : reparent.with(new Reparent.Progress(Set.of(), null, waitingFor.toWait())));
         return status(cluster, Diagnosis.running(cluster), BLOCKED, seconds);
     }
 

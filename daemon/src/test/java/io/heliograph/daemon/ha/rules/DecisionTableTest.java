@@ -162,6 +162,7 @@ class DecisionTableTest {
                             isWritable && !isMaster ? left - 1_000 : ServerHistory.NEVER,
                             isWritable,
                             null,
+                            false,
                             false)));
         }
         return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of());

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -53,7 +54,8 @@ class LeaderWithoutLoginTest {
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         Map.of(),
-                        Duration.ZERO),
+                        Duration.ZERO,
+                        FailoverLimit.DEFAULT),
                 new NamedServers(node.state.machine()::state),
                 cluster -> List.of(),
                 List::of);

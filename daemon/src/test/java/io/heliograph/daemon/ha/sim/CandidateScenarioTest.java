@@ -102,7 +102,8 @@ class CandidateScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_only_listed_replica_dies_with_the_master_then_the_stopped_one_is_the_last_resort() {
+    void
+            when_the_only_listed_replica_dies_with_the_master_then_the_stopped_one_is_no_witness_and_the_operator_decides() {
         start(Setup.asynchronous(MYSQL, 3));
         sim.applications.isIdle = true;
         sim.run(1_000);
@@ -112,6 +113,9 @@ class CandidateScenarioTest extends Scenario {
         db1.kill();
         db2.kill();
         sim.applications.isIdle = false;
+
+        expectNoPromotion(15_000);
+        runShownCommand();
 
         expectMaster(last);
     }

@@ -333,7 +333,7 @@ class FailoverScenarioTest extends Scenario {
         heliograph("failover orders");
 
         expectFailover();
-        assertThat(steps(Step.Type.DATA_LOSS)).endsWith("before the failure may be lost");
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most \\d s of writes are lost");
     }
 
     @Test
@@ -446,7 +446,7 @@ class FailoverScenarioTest extends Scenario {
     @Test
     void when_an_isolated_master_keeps_writing_then_readiness_has_warned_and_the_loss_is_reported() {
         start(Setup.asynchronous(MYSQL, 3).undeclaredNodes());
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("nothing can fence"));
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("not fenced"));
         Runnable heal = isolateMasterWithApplication();
         sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
         assertThat(stepTypes()).contains(Step.Type.DATA_LOSS);
@@ -549,7 +549,7 @@ class FailoverScenarioTest extends Scenario {
     @ParameterizedTest
     @ValueSource(ints = {10_000, 10_300, 10_600, 10_900, 45_000})
     void when_the_master_returns_from_a_reboot_in_maintenance_then_the_hook_does_not_power_it_off(int downMillis) {
-        start(Setup.asynchronous(MARIADB, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
+        start(Setup.asynchronous(MARIADB, 3).hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
         sim.operator.pause(db1, HOUR);
         db1.kill();
         sim.run(downMillis);
@@ -561,12 +561,12 @@ class FailoverScenarioTest extends Scenario {
 
     @Test
     void when_the_hook_is_slow_then_a_replica_is_published_only_after_it() {
-        start(Setup.asynchronous(MARIADB, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW));
+        start(Setup.asynchronous(MARIADB, 3).hook(Hook.FENCE, SimHooks.Behaviour.SLOW));
         isolateMasterWithApplication();
         sim.expect("a replica is published", 25_000, () -> sim.master() != db1);
 
         assertThat(db1.state()).isEqualTo(SimServer.State.POWERED_OFF);
-        assertThat(steps(Step.Type.HOOK)).contains("pre-failover succeeded");
+        assertThat(steps(Step.Type.HOOK)).contains("fence succeeded");
     }
 
     // ---- pause and cooldown
@@ -655,7 +655,7 @@ class FailoverScenarioTest extends Scenario {
         heliograph("failover orders");
 
         expectFailover();
-        assertThat(steps(Step.Type.DATA_LOSS)).endsWith("before the failure may be lost");
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most \\d s of writes are lost");
     }
 
     @Test
@@ -911,5 +911,40 @@ class FailoverScenarioTest extends Scenario {
         sim.expectAlways("db4 keeps its source", 19_900, () -> last.source() == db2);
 
         sim.expect("db4 is repointed", 3_000, () -> last.replicatesFrom(db1));
+    }
+
+    @Test
+    void when_the_master_restarts_and_only_an_errant_semi_sync_replica_has_more_then_it_stays_the_master() {
+        start(Setup.semiSync(MYSQL, 3));
+        cutFromMaster(db2);
+        sim.run(1_000);
+        sim.operator.pause(null, 10_000);
+        db1.kill();
+        sim.operator.promoteByHand(db2, true);
+        sim.run(15_000);
+        assertThat(has(last, RoleState.Flag.ERRANT) && has(last, RoleState.Flag.MEMBER))
+                .isTrue();
+
+        db2.restart(true);
+
+        sim.expect("db2 is writable again", 5_000, db2::isWritable);
+    }
+
+    @Test
+    void when_a_restored_log_knows_only_an_earlier_process_of_the_old_master_then_that_is_still_fenced() {
+        start(Setup.asynchronous(MYSQL, 3));
+        byte[] backup = sim.log.backup();
+        db1.restart(true);
+        sim.run(5_000);
+        db1.freeze();
+        sim.operator.restore(backup);
+        sim.run(10_000);
+        heliograph("failover orders --force");
+        expectFailover();
+
+        sim.master().kill();
+        db1.thaw();
+
+        sim.expect("db1 is fenced", 5_000, () -> !db1.isWritable());
     }
 }

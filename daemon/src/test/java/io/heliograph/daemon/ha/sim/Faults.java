@@ -39,13 +39,16 @@ final class Faults {
         CUT_REPLICATION(4, true),
         ISOLATE_SERVER(3, true),
         HIDE_SERVER_FROM_NODE(3, false),
-        HIDE_SERVER_FROM_CLUSTER(3, false),
+        HIDE_SERVER_FROM_NODES(2, false),
         ISOLATE_DATA_CENTRE(6, false),
         KILL_DATA_CENTRE(3, false),
         KILL_NODE(5, true),
         FREEZE_NODE(5, false),
         ISOLATE_NODE(2, false),
         SEPARATE_NODE_FROM_GROUP(4, false),
+        ONE_WAY_TO_SERVER(2, false),
+        ONE_WAY_BETWEEN_NODES(3, false),
+        ISOLATE_SERVER_WITH_APPLICATION(2, false),
         CHANGE_LEADER(6, false),
         SLOW_FOLLOWER(2, false),
         UNKNOWN_OUTCOMES(3, false),
@@ -70,6 +73,21 @@ final class Faults {
             this.canLast = canLast;
         }
     }
+
+    private static final List<Kind> OF_NODES = List.of(
+            Kind.HIDE_SERVER_FROM_NODE,
+            Kind.HIDE_SERVER_FROM_NODES,
+            Kind.HIDE_SERVER_FROM_NODES,
+            Kind.ONE_WAY_TO_SERVER,
+            Kind.ONE_WAY_BETWEEN_NODES,
+            Kind.KILL_NODE,
+            Kind.FREEZE_NODE,
+            Kind.ISOLATE_NODE,
+            Kind.SEPARATE_NODE_FROM_GROUP,
+            Kind.CHANGE_LEADER,
+            Kind.SLOW_FOLLOWER,
+            Kind.UNKNOWN_OUTCOMES,
+            Kind.CLOCK_JUMP);
 
     private static final Runnable NOTHING = () -> {};
 
@@ -106,7 +124,15 @@ final class Faults {
 
     /** Injects a fault, and schedules its end. */
     void injectAny() {
-        Kind kind = any(deck);
+        injectAnywhere(any(deck));
+    }
+
+    /** As {@link #injectAny}, for a fault that leaves the servers and their replication alone. */
+    void injectOnNodes() {
+        injectAnywhere(any(OF_NODES));
+    }
+
+    private void injectAnywhere(Kind kind) {
         SimServer server = random.nextInt(5) < 2 ? sim.master() : any(sim.servers.all());
         SimNode node = random.nextBoolean() && sim.log.leader() != null ? sim.leader() : any(sim.nodes);
         long millis = DURATIONS[random.nextInt(DURATIONS.length)];
@@ -173,9 +199,10 @@ final class Faults {
         all.forEach(Runnable::run);
     }
 
-    /** Kills, powers off or freezes the master, until {@link #endAll}. */
+    /** Kills, powers off, freezes or isolates the master, until {@link #endAll}. */
     void failMaster() {
-        Kind kind = any(List.of(Kind.KILL_SERVER, Kind.POWER_OFF_SERVER, Kind.FREEZE_SERVER));
+        Kind kind = any(List.of(
+                Kind.KILL_SERVER, Kind.POWER_OFF_SERVER, Kind.FREEZE_SERVER, Kind.ISOLATE_SERVER_WITH_APPLICATION));
         sim.trace("FAULT " + kind + " (the master " + sim.master() + "), lasting");
         lasting.add(inject(kind, sim.master(), sim.leader(), 0));
     }
@@ -206,9 +233,13 @@ final class Faults {
             case CUT_REPLICATION -> sim.network.cut(host, Network.host(sim.master()));
             case ISOLATE_SERVER -> sim.network.isolate(List.of(host));
             case HIDE_SERVER_FROM_NODE -> sim.network.cut(host, Network.host(node));
-            case HIDE_SERVER_FROM_CLUSTER -> random.nextBoolean()
-                    ? sim.network.cut(List.of(host), nodes)
-                    : sim.network.isolate(List.of(host, Network.application(sim.network.dataCentreOf(host))));
+            case HIDE_SERVER_FROM_NODES -> sim.network.cut(List.of(host), nodes);
+            case ISOLATE_SERVER_WITH_APPLICATION -> sim.network.isolate(
+                    List.of(host, Network.application(sim.network.dataCentreOf(host))));
+            case ONE_WAY_TO_SERVER -> sim.network.cutOneWay(host, Network.host(node));
+            case ONE_WAY_BETWEEN_NODES -> random.nextBoolean()
+                    ? toggle(isOn -> node.dropsInboundQueries = isOn)
+                    : toggle(isOn -> node.dropsOutboundQueries = isOn);
             case ISOLATE_DATA_CENTRE -> sim.network.isolateDataCentre(sim.network.dataCentreOf(host));
             case KILL_DATA_CENTRE -> killDataCentre(sim.network.dataCentreOf(host));
             case KILL_NODE -> now(node::kill, node::start);

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import static io.heliograph.daemon.ha.model.Hook.FENCE;
 import static io.heliograph.daemon.ha.model.Hook.POST_PROMOTE;
 import static io.heliograph.daemon.ha.model.Hook.PRE_FAILOVER;
 import static io.heliograph.daemon.ha.model.Hook.PRE_PROMOTE;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The three hooks in switchovers and failovers. {@link SimHooks} checks their order throughout. */
+/** The hooks in switchovers and failovers. {@link SimHooks} checks their order throughout. */
 class HookScenarioTest extends Scenario {
 
     private static final String SWITCHOVER = "switchover orders --candidate db2:3306";
@@ -72,7 +73,7 @@ class HookScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FENCE")
     void when_a_hook_outlasts_the_time_limit_of_a_switchover_then_that_completes(Hook hook) {
         start(hook, SLOW);
         heliograph(SWITCHOVER);
@@ -371,7 +372,7 @@ class HookScenarioTest extends Scenario {
     // ---- leader changes
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FENCE")
     void when_the_leader_changes_during_a_hook_then_it_is_killed_and_only_that_hook_runs_again(Hook hook) {
         start(hook, SLOW);
         heliograph(SWITCHOVER);
@@ -441,5 +442,88 @@ class HookScenarioTest extends Scenario {
 
         expectNoPromotion(10_000);
         assertThat(steps(Step.Type.BLOCKED)).contains("not set on the leader");
+    }
+
+    // ---- the fence hook
+
+    @Test
+    void when_a_switchover_runs_then_the_fence_hook_does_not() {
+        start(FENCE, SUCCEEDS);
+
+        heliograph(SWITCHOVER);
+        expectCompletion();
+
+        assertThat(runs()).containsExactly("pre-failover db2", "pre-promote db2", "post-promote db2");
+    }
+
+    @Test
+    void when_the_fence_hook_fails_then_a_lossless_failover_continues() {
+        start(FENCE, FAILS);
+
+        db1.powerOff();
+
+        expectFailover();
+        assertThat(steps(Step.Type.HOOK)).contains("fence failed");
+    }
+
+    @Test
+    void when_the_fence_hook_fails_then_an_asynchronous_failover_waits_and_a_forced_one_is_not_fenced() {
+        start(Setup.asynchronous(MYSQL, 3).hook(FENCE, FAILS));
+
+        isolateMasterWithApplication();
+
+        expectNoPromotion(20_000);
+        runShownCommand();
+        expectFailover();
+        assertThat(stepTypes()).contains(Step.Type.NOT_FENCED).doesNotContain(Step.Type.FENCED);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "POST_PROMOTE")
+    void when_a_hook_hangs_then_the_status_names_a_failover_that_kills_it_and_runs_no_other(Hook hook) {
+        start(hook, HANGS);
+        db1.kill();
+        expectRunning(hook);
+        sim.run(3_000);
+        List<String> before = runs();
+        String message = sim.status().message();
+
+        heliograph(message.substring(message.indexOf("failover orders")));
+
+        expectMaster(db2, 2_000);
+        expectCompletion();
+        assertThat(sim.hooks.running()).isEmpty();
+        assertThat(runs()).isEqualTo(before);
+    }
+
+    @Test
+    void when_a_pause_begins_during_pre_failover_then_the_failover_ends_and_nothing_has_changed() {
+        start(withHooks(Setup.semiSync(MYSQL, 3)).hook(PRE_FAILOVER, SLOW).hook(FENCE, SUCCEEDS));
+        db1.kill();
+        expectRunning(PRE_FAILOVER);
+
+        sim.operator.pause(null, HOUR);
+
+        sim.expectAlways(
+                "nothing changes",
+                20_000,
+                () -> !sim.cluster().isReparenting()
+                        && db2.isReplicating()
+                        && !sim.log.state().isBlank(sim.cluster()));
+        assertThat(sim.hooks.runs).extracting(run -> run.failure).containsExactly("killed");
+        runShownCommand();
+        expectMaster(db2, 20_000);
+    }
+
+    @Test
+    void when_a_pause_and_a_new_leader_come_during_the_fence_hook_then_the_failover_completes() {
+        start(FENCE, SLOW);
+        db1.kill();
+        expectRunning(FENCE);
+
+        sim.operator.pause(null, HOUR);
+        sim.log.elect(sim.nodes.get(1));
+
+        expectMaster(db2, 20_000);
     }
 }

@@ -105,6 +105,7 @@ final class Liveness {
     private boolean mayHookBlock() {
         return sim.setup.hooks().stream()
                 .anyMatch(hook -> hook != Hook.POST_PROMOTE
+                        && (hook != Hook.FENCE || sim.setup.requiredAcks == 0)
                         && !sim.setup.behaviour(hook).failure.isEmpty());
     }
 
@@ -118,6 +119,7 @@ final class Liveness {
         if (!(sim.status().readiness() instanceof Readiness.Ready ready)
                 || !sim.cluster().policy().isAutomatic()
                 || mayHookBlock()
+                || warns(ready, "would wait for the group's limit")
                 || !isServed()) {
             return false;
         }
@@ -154,6 +156,11 @@ final class Liveness {
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
         }
+        Long bound = ready.worstCaseLossMillis();
+        sim.check(
+                bound == null || sim.safety.losses.lostMillis(old) <= bound || (bound > 0 && term != sim.log.term()),
+                "S2: the writes of " + sim.safety.losses.lostMillis(old) + " ms are lost, and readiness showed "
+                        + bound);
         sim.check(
                 ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
@@ -190,7 +197,7 @@ final class Liveness {
                 .anyMatch(end -> end > clocks.getMin() - 2_000 && end < clocks.getMax() + millis);
     }
 
-    private static boolean warns(Readiness.Ready ready, String text) {
+    static boolean warns(Readiness.Ready ready, String text) {
         return ready.warnings().stream().anyMatch(warning -> warning.contains(text));
     }
 
@@ -212,6 +219,8 @@ final class Liveness {
                                     && each.status().hasLongNetTimeout())
                     && !sim.master().isRunning()) {
                 sim.trace("the operator waits for the net timeout of a replica");
+            } else if (!sim.hooks.running().isEmpty() && status.message().contains("hook is running")) {
+                sim.trace("the operator waits for the hook");
             } else if (hasHealthyServer()) {
                 sim.check(sim.operator.follow(status), "L2: no command helps: " + status);
             } else {

@@ -35,7 +35,17 @@ final class Network {
     }
 
     boolean isConnected(int one, int other) {
-        return cuts[one][other] == 0;
+        return delivers(one, other) && delivers(other, one);
+    }
+
+    boolean delivers(int from, int to) {
+        return cuts[from][to] == 0;
+    }
+
+    /** Drops the packets of one direction, so that a statement can arrive without its response. Returns the action that heals this. */
+    Runnable cutOneWay(int from, int to) {
+        cuts[from][to]++;
+        return () -> cuts[from][to]--;
     }
 
     /** Drops all packets between two hosts, and returns the action that heals this. */

@@ -1,15 +1,18 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Readiness;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 
 /**
  * One random history: a cluster, and two episodes. In each, faults overlap; then most of them end, and the cluster must recover, and must
- * survive the failure of its master if it says so; then all of them end, and it must converge.
+ * survive the failure of its master if it says so; then all of them end, and it must converge. Last, only the nodes have faults.
  */
 final class RandomHistory {
 
@@ -32,6 +35,8 @@ final class RandomHistory {
         Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
         setup.hasDeclaredNodes = seed % 4 != 0;
         setup.isStrict = setup.requiredAcks > 0 && oneIn(3);
+        setup.isSelfFencing = setup.requiredAcks == 0 && oneIn(2);
+        setup.limit = oneIn(5) ? new FailoverLimit(1, 600_000) : FailoverLimit.DEFAULT;
         setup.hasDefaults = setup.isAutomatic && setup.ackTimeoutMillis == 0 && oneIn(2);
         sim = new Simulation(seed, setup);
         faults = new Faults(sim, random.split());
@@ -76,8 +81,8 @@ final class RandomHistory {
         setup.hasEvents = oneIn(4);
         setup.truncatesOnRestart = oneIn(2);
         setup.blankAfter = oneIn(6) ? Duration.ofSeconds(3) : Duration.ZERO;
-        int preFailover = oneIn(3) ? random.nextInt(4) : 0;
-        return preFailover == 0 ? setup : setup.hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.values()[preFailover - 1]);
+        int fence = oneIn(3) ? random.nextInt(4) : 0;
+        return fence == 0 ? setup : setup.hook(Hook.FENCE, SimHooks.Behaviour.values()[fence - 1]);
     }
 
     /** Every third history has hooks of all kinds. Their own generator leaves the other histories as they are. */
@@ -133,8 +138,48 @@ final class RandomHistory {
             liveness.checkConvergence();
             sim.operator.mustTidy = false;
         }
+        checkNoHarm();
         sim.safety.checkFinalMaster();
         return this;
+    }
+
+    /** S6. Self-fencing is exempt, because readiness names its price; the master must then become writable again by itself. */
+    private void checkNoHarm() {
+        SimServer master = sim.master();
+        sim.check(
+                !sim.setup.isSelfFencing
+                        || !sim.setup.isAutomatic
+                        || !(sim.status().readiness() instanceof Readiness.Ready ready)
+                        || Liveness.warns(ready, "this master becomes read-only"),
+                "S6: readiness does not name the price of self-fencing");
+        if (oneIn(3)) {
+            stopSpareReplica();
+        }
+        BooleanSupplier isUnharmed = () -> sim.master() == master
+                && liveness.isServed()
+                && !sim.log.state().isBlank(sim.cluster());
+        for (int count = 2 + random.nextInt(6); count > 0; count--) {
+            faults.injectOnNodes();
+            sim.expectAlways(
+                    "S6: faults of the nodes do no harm",
+                    count == 1 ? 8_000 : random.nextLong(1_000),
+                    () -> sim.setup.isSelfFencing || isUnharmed.getAsBoolean());
+        }
+        faults.endAll();
+        sim.expect(
+                "S6: a self-fence is undone",
+                STEADY_MILLIS,
+                () -> sim.setup.isSelfFencing ? liveness.isServed() : isUnharmed.getAsBoolean());
+    }
+
+    /** A backup stops a replica that the master does not need. */
+    private void stopSpareReplica() {
+        SimServer replica = sim.db(1 + random.nextInt(sim.servers.all().size()));
+        if (sim.master().semiSyncReplicas(0) > Math.max(1, sim.setup.requiredAcks)
+                || !sim.master().waitsForAcks()) {
+            sim.trace("a backup stops " + replica);
+            replica.stopReplication();
+        }
     }
 
     private void injectFaults() {

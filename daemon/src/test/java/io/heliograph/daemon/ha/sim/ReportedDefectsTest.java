@@ -93,8 +93,8 @@ class ReportedDefectsTest extends Scenario {
         start(Setup.asynchronous(MYSQL, 3)
                 .dataCentre(2, 0)
                 .undeclaredNodes()
-                .hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
-        assertThat(ready().warnings()).isEmpty();
+                .hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
+        assertThat(ready().warnings()).singleElement().asString().contains("until the fence hook");
         sim.network.isolateDataCentre(0);
         expectMaster(last, 20_000);
     }
@@ -191,7 +191,7 @@ class ReportedDefectsTest extends Scenario {
         assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
         runShownCommand();
         expectFailover();
-        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("the last 2[5-7] s");
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most 2[5-7] s");
     }
 
     // ---- during a pause, an operator promotes a replica

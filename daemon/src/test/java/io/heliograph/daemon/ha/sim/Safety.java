@@ -5,6 +5,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -35,10 +36,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>A manual or forced failover may lose writes. Its timeline must report the loss.
- *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness must warn that nothing
- *       can fence it.
+ *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness and the timeline
+ *       must say "not fenced".
  *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches it. The timeline must
- *       report a loss; its size is not checked.
+ *       report a loss; {@link Losses} checks its size.
  *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes two servers, the earlier
  *       one may be published, provided that it has every acknowledged write. {@link Warnings}: every other writable server has a condition.
  *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked, with a condition.
@@ -76,10 +77,12 @@ final class Safety {
     /**
      * A write that an application was told has succeeded.
      *
-     * @param isVisible whether a node of the quorum could reach the server
+     * @param isVisible whether a node that reports to the leader could reach the server
      * @param isProtected whether it is one that semi-sync must not lose
      */
     private record Ack(SimServer.Transaction transaction, boolean isVisible, boolean isProtected) {}
+
+    final Losses losses;
 
     private final Simulation sim;
 
@@ -101,9 +104,6 @@ final class Safety {
     /** Whether each node has fenced a master since it last had a quorum. */
     private final boolean[] hasSelfFenced = new boolean[Network.DATA_CENTRES];
 
-    /** When each node last had contact with a node that is declared in its master's data centre, or could not probe that master. */
-    private final long[] localNodeSeenAt = new long[Network.DATA_CENTRES];
-
     /** When each node last missed a replica of its master. */
     private final long[] missedReplicaAt = new long[Network.DATA_CENTRES];
 
@@ -113,6 +113,10 @@ final class Safety {
     private @Nullable SimServer promotedByHand;
     private @Nullable SimServer promotedByHandBefore;
     private long promotedByHandAt;
+
+    /** The published master, if it was writable when the operator promoted another server. It may stay published. */
+    private @Nullable SimServer masterBesideOperators;
+
     private @Nullable SimServer withoutSemiSync;
 
     /** The server that the operator has promoted last, by hand or with {@code --force}. */
@@ -132,6 +136,7 @@ final class Safety {
 
     Safety(Simulation sim) {
         this.sim = sim;
+        this.losses = new Losses(sim);
     }
 
     private SimServer current() {
@@ -176,12 +181,19 @@ final class Safety {
             return;
         }
         if (server == current()) {
-            boolean isVisible = sim.nodes.stream().anyMatch(node -> node.reaches(server) && sim.log.isInQuorum(node));
+            boolean isVisible = sim.nodes.stream()
+                    .anyMatch(node -> node.reaches(server)
+                            && sim.log.isInQuorum(node)
+                            && (!node.dropsInboundQueries || node == sim.leader())
+                            && (!sim.leader().dropsOutboundQueries || node == sim.leader()));
             acks.add(new Ack(transaction, isVisible, isProtected));
         } else if (!current().has(transaction)) {
             lostWrites++;
+            losses.onAckAfterFailover(server, transaction);
             Reparent.Kind kind = replaced.get(server);
-            boolean isFenced = isProtected || sim.setup.hasFencingHook() || canBeFencedByNode(server);
+            boolean isFenced = isProtected
+                    || (sim.setup.hasFencingHook() && sim.setup.requiredAcks == 0)
+                    || canBeFencedByNode(server);
             sim.check(
                     (kind == null || kind.isFailover()) && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
                     "S1: " + server + " acknowledges a write after " + current() + " has replaced it");
@@ -189,7 +201,7 @@ final class Safety {
     }
 
     private boolean canBeFencedByNode(SimServer server) {
-        return sim.setup.requiredAcks == 0
+        return sim.setup.isSelfFencing
                 && Arrays.stream(fenceableSince)
                         .anyMatch(since -> sim.now() - since[server.index()] > SELF_FENCE_MILLIS);
     }
@@ -197,9 +209,18 @@ final class Safety {
     /** S4: the table of what the leader owns. */
     private void checkOwnership(SimNode node, RegisteredCluster known, HostPort server, Operation<?> operation) {
         String change = "S4: " + node + " starts " + operation + " on " + server;
+        sim.check(
+                !known.isDemoting()
+                        || known.reparentOrNull().has(Reparent.Fact.UNDER_WAY)
+                        || server.equals(known.master().address())
+                        || known.roles().has(server, RoleState.Flag.REPLACED),
+                change + " before the failover is under way");
         boolean startsReceiver = operation instanceof Operation.StartReceiver
                 || (operation instanceof Operation.Repoint repoint && repoint.startsReceiver());
-        stoppedByOperator.keySet().removeIf(SimServer::isReceiverStarted); // by a restart since the last tick
+        stoppedByOperator
+                .keySet()
+                .removeIf(each ->
+                        each.isReceiverStarted() || each.hasFailedOnEqualIds()); // by a restart since the last tick
         sim.check(
                 !startsReceiver || known.isDemoting() || !stoppedByOperator.containsKey(sim.servers.get(server)),
                 change + ", whose replication the operator has stopped");
@@ -214,7 +235,8 @@ final class Safety {
         }
         boolean isPaused = node.state().pausedUntil(known) > node.wallMillis();
         boolean isInMaintenance = known.isInMaintenance(server, node.wallMillis());
-        if (known.isChangingMaster() || operation instanceof Operation.Fence || !(isPaused || isInMaintenance)) {
+        boolean isFencing = operation instanceof Operation.Fence || operation instanceof Operation.DisconnectClients;
+        if (known.isChangingMaster() || isFencing || !(isPaused || isInMaintenance)) {
             return;
         }
         RoleState roles = known.roles();
@@ -237,14 +259,11 @@ final class Safety {
         RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
         SimServer master = sim.servers.get(known.master().address());
         hasSelfFenced[node.index()] &= !sim.log.isInQuorum(node);
-        SimNode local = sim.nodes.get(sim.network.dataCentreOf(Network.host(master)));
-        if (!node.reaches(master) || (sim.setup.hasDeclaredNodes && node.reaches(local))) {
-            localNodeSeenAt[node.index()] = sim.now();
-        }
+
         boolean isArmed = known.policy().isAutomatic()
                 && node.state().pausedUntil(known) <= node.wallMillis()
                 && known.restrictions().pauses().stream().allMatch(pause -> pause.until() <= node.wallMillis())
-                && !(hasSelfFenced[node.index()] && master.isWritable());
+                && !(hasSelfFenced[node.index()] && master.isWritable() && !(master.sign() instanceof Sign.Lease));
         for (SimServer server : sim.servers.all()) {
             if (server != master
                     || !isArmed
@@ -371,6 +390,10 @@ final class Safety {
     private void checkLoss(SimServer next, Reparent reparent, boolean isOperators) {
         List<Ack> lost =
                 acks.stream().filter(ack -> !next.has(ack.transaction())).toList();
+        if (reparent.isFailover() && next != current() && current().address().equals(reparent.from())) {
+            losses.onFailover(
+                    current(), reparent, lost.stream().map(Ack::transaction).toList());
+        }
         if (lost.isEmpty()) {
             return;
         }
@@ -394,6 +417,7 @@ final class Safety {
         acks.removeIf(ack -> !next.has(ack.transaction()));
         lostWrites += before - acks.size();
         replaced.remove(next);
+        losses.forget(next);
         current = next;
     }
 
@@ -409,6 +433,7 @@ final class Safety {
         stoppedByOperator.remove(server);
         if (server != sim.master()) {
             promotedByHandBefore = promotedByHand;
+            masterBesideOperators = sim.master().isWritable() ? sim.master() : null;
             promotedByHand = server;
             forced = server;
             promotedByHandAt = sim.now();
@@ -444,10 +469,12 @@ final class Safety {
     /** A server of another cluster has got this one's address. */
     void onOtherServerAt(SimServer server) {
         replaced.remove(server);
+        losses.forget(server);
     }
 
     void onRestore() {
         replaced.clear();
+        sim.servers.all().forEach(losses::forget);
         promotedByHand = current() == sim.master() ? null : current();
         wasProtected = false;
         Arrays.fill(observableSince, sim.now());
@@ -475,6 +502,8 @@ final class Safety {
                     "S4: " + next + " replaces " + master + ", although one of them is in maintenance");
         } else if (command instanceof Command.PromoteMaster && sim.master().isWritable() && sim.master() != current()) {
             onPromotion(sim.master(), sim.reparent()); // no statement will make it writable
+        } else if (command instanceof Command.RecordLoss record) {
+            losses.onMeasured(record);
         } else if (command instanceof Command.SetDetectedMaster && promotions != null) {
             promotions.onDetected();
         } else if (command instanceof Command.SetDetectedMaster) {
@@ -483,7 +512,10 @@ final class Safety {
                 adopt(sim.master());
             }
             sim.check(
-                    sim.master() == current() || sim.now() - promotedByHandAt < NOTICE_MILLIS,
+                    sim.master() == current()
+                            || sim.now() - promotedByHandAt < NOTICE_MILLIS
+                            || (sim.master() == masterBesideOperators
+                                    && sim.master().address().equals(master)),
                     "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
         } else if (command instanceof Command.SetMaster && sim.master() != current()) {
             promotedByHand = null;
@@ -514,20 +546,20 @@ final class Safety {
             sim.check(
                     execute.guard().term() > 0
                             || known.isDemoting()
-                            || sim.now() - missedReplicaAt[node.index()] < NOTICE_MILLIS,
+                            || (sim.setup.isSelfFencing
+                                    && (sim.now() - missedReplicaAt[node.index()] < NOTICE_MILLIS
+                                            || execute.operation() instanceof Operation.Fence)),
                     node + " demotes the master of a healthy cluster");
         } else if (effect instanceof Effect.Show show
                 && show.status() != null
                 && show.status().readiness() instanceof Readiness.Ready ready) {
-            sim.check(
-                    sim.setup.requiredAcks > 0 || ready.worstCaseLossMillis() > 0, "S2: readiness promises zero loss");
+            Long bound = ready.worstCaseLossMillis();
             sim.check(
                     sim.setup.requiredAcks > 0
-                            || sim.setup.hasFencingHook()
-                            || sim.now() - localNodeSeenAt[node.index()] < SELF_FENCE_MILLIS
-                            || ready.warnings().stream()
-                                    .anyMatch(warning -> warning.contains("fence an isolated master")),
-                    "S1: readiness does not warn that nothing can fence an isolated master");
+                            || (bound == null
+                                    ? Liveness.warns(ready, "not fenced")
+                                    : bound > 0 && sim.setup.hasFencingHook()),
+                    "S2: readiness promises a bound without a fence, or does not warn: " + ready);
         }
     }
 

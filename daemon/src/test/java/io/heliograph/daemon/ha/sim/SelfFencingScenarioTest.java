@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
@@ -24,13 +25,13 @@ class SelfFencingScenarioTest extends Scenario {
     private SimNode local;
 
     private static Setup cluster() {
-        return Setup.asynchronous(MYSQL, 3);
+        return Setup.asynchronous(MYSQL, 3).selfFencing();
     }
 
     /** With the default interval between two probes of a replica. */
     private void start(Setup setup, int leader) {
         setup.replicaInterval = Duration.ofSeconds(5);
-        start(setup);
+        start(setup.selfFencing());
         local = sim.nodes.get(0);
         sim.log.elect(sim.nodes.get(leader));
         sim.run(45_000); // until the cluster is stable, and is probed least often
@@ -60,6 +61,11 @@ class SelfFencingScenarioTest extends Scenario {
         return sim.network.cut(List.of(0), List.of(1, 2));
     }
 
+    /** A firewall on the local node leaves it only the master. */
+    private Runnable confineLocalNode() {
+        return sim.network.cut(List.of(0), List.of(1, 2, Network.host(db2), Network.host(last)));
+    }
+
     /** The other nodes and the replicas lose the master, but the local node still reaches every server. */
     private void cutMasterFromMajority() {
         sim.network.cut(List.of(Network.host(db1)), List.of(1, 2, Network.host(db2), Network.host(last)));
@@ -73,14 +79,16 @@ class SelfFencingScenarioTest extends Scenario {
             int leader, long phaseMillis) {
         start(cluster(), leader);
         sim.run(phaseMillis);
-        assertThat(ready().warnings()).isEmpty();
+        assertThat(ready().warnings())
+                .satisfiesExactly(loss -> assertThat(loss).contains("not fenced"), price -> assertThat(price)
+                        .contains("this master becomes read-only"));
 
         Runnable heal = sim.network.isolateDataCentre(0);
 
         expectDemotion();
         expectFailoverWithoutSplitBrain();
         assertThat(sim.safety.lostWrites() * Applications.WRITE_MILLIS).isBetween(1L, sim.setup.maxDataLossMillis);
-        assertThat(steps(Step.Type.DATA_LOSS)).contains("3 s after it");
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("not fenced", "self-fencing may end them");
         assertThat(local.status().condition()).isEqualTo(Condition.MASTER_READ_ONLY);
         heal.run();
         sim.expectAlways("db1 stays read-only", 20_000, () -> !db1.isWritable());
@@ -175,7 +183,7 @@ class SelfFencingScenarioTest extends Scenario {
         sim.log.elect(sim.nodes.get(1));
         sim.run(10_000);
 
-        assertThat(ready().warnings()).singleElement().asString().contains("nothing can fence");
+        assertThat(ready().warnings()).last().asString().contains("needs a node beside the master");
     }
 
     @Test
@@ -196,7 +204,9 @@ class SelfFencingScenarioTest extends Scenario {
     @Test
     void when_the_master_is_cut_off_together_with_a_replica_then_it_is_replaced() {
         start(cluster().dataCentre(2, 0), 1);
-        assertThat(ready().warnings()).isEmpty();
+        assertThat(ready().warnings())
+                .satisfiesExactly(loss -> assertThat(loss).contains("not fenced"), price -> assertThat(price)
+                        .contains("this master becomes read-only"));
 
         sim.network.isolateDataCentre(0);
 
@@ -216,7 +226,7 @@ class SelfFencingScenarioTest extends Scenario {
     }
 
     @Test
-    void when_lag_and_the_time_to_demote_exceed_the_maximum_data_loss_then_the_operator_decides() {
+    void when_only_lag_and_the_time_to_demote_together_exceed_the_maximum_data_loss_then_nothing_is_blocked() {
         start(cluster(), 1);
         db2.setReceiveLag(2_500);
         last.setReceiveLag(2_500);
@@ -224,9 +234,6 @@ class SelfFencingScenarioTest extends Scenario {
 
         sim.network.isolateDataCentre(0);
 
-        sim.expectAlways("no replica is promoted", 20_000, () -> sim.master() == db1);
-        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
-        runShownCommand();
         expectFailover();
     }
 
@@ -268,7 +275,7 @@ class SelfFencingScenarioTest extends Scenario {
 
     @Test
     void when_a_hook_has_fenced_the_master_then_the_majority_does_not_wait() {
-        start(cluster().hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS), 1);
+        start(cluster().hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS), 1);
         local.kill();
         sim.run(5_000);
 
@@ -434,7 +441,7 @@ class SelfFencingScenarioTest extends Scenario {
         start(cluster(), 1);
         int[] statements = {0};
         sim.interference = (server, statement) -> {
-            statements[0]++;
+            statements[0] += statement.equals("set read_only") ? 1 : 0;
             return Simulation.Interference.ERROR;
         };
         killOtherNodes();
@@ -506,15 +513,140 @@ class SelfFencingScenarioTest extends Scenario {
         local.kill();
         sim.run(4_000);
 
-        assertThat(ready().warnings()).singleElement().asString().contains("nothing can fence", "dc0");
+        assertThat(ready().warnings()).last().asString().contains("needs a node beside the master", "dc0");
+    }
+
+    // ---- signs on the master
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 230, 490, 810})
+    void when_the_leader_reaches_the_master_then_a_node_that_is_cut_off_leaves_it_writable(int phaseMillis) {
+        start(cluster(), 1);
+        sim.run(phaseMillis);
+
+        Runnable heal = confineLocalNode();
+
+        expectWritable(10_000);
+        sim.operator.pause(null, HOUR); // of which the local node does not learn
+        last.powerOff();
+        expectWritable(20_000);
+        heal.run();
+        sim.expect("the sign is removed", 5_000, () -> db1.sign().equals(Sign.NONE));
     }
 
     @Test
-    void when_the_maximum_data_loss_leaves_no_time_to_demote_then_readiness_warns() {
-        Setup setup = cluster();
-        setup.maxDataLossMillis = 3_000;
-        start(setup, 1);
+    void when_a_node_responds_to_the_leader_but_reaches_only_the_master_then_it_leaves_it_writable() {
+        start(cluster(), 1);
 
-        assertThat(ready().warnings()).singleElement().asString().contains("maximum data loss of 5 s");
+        local.dropsOutboundQueries = true;
+        sim.network.cut(List.of(0), List.of(Network.host(db2), Network.host(last)));
+
+        expectWritable(30_000);
+    }
+
+    @Test
+    void when_the_leaders_statements_arrive_but_get_no_response_then_the_lease_ends_before_the_failover() {
+        start(cluster(), 1);
+        confineLocalNode();
+        expectWritable(10_000);
+
+        List.of(1, 2, Network.host(db2), Network.host(last))
+                .forEach(host -> sim.network.cutOneWay(Network.host(db1), host));
+
+        expectDemotion();
+        expectFailoverWithoutSplitBrain();
+    }
+
+    @Test
+    void when_a_lease_arrives_late_then_it_does_not_postpone_the_self_fence() {
+        start(cluster(), 1);
+        confineLocalNode();
+        expectWritable(10_000);
+        Sign inFlight = new Sign.Lease(db1.status().clockMillis());
+
+        cutMasterFromMajority();
+        sim.after(1_800, () -> db1.setSign(inFlight));
+
+        expectDemotion();
+    }
+
+    @Test
+    void when_a_leader_has_undone_a_self_fence_then_the_same_node_can_fence_again() {
+        start(cluster(), 1);
+        confineLocalNode();
+        Runnable reconnect = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));
+        sim.expect("db1 is demoted", TIMEOUT + 1_000, () -> !db1.isWritable());
+        sim.run(2_000);
+        reconnect.run();
+        sim.expect("db1 is writable", 5_000, db1::isWritable);
+
+        cutMasterFromMajority();
+
+        expectDemotion();
+    }
+
+    private void selfFenceAndLoseThatNode() {
+        start(cluster(), 1);
+        demoteWithoutMajority();
+        local.kill();
+    }
+
+    private void startOtherNodes() {
+        sim.nodes.get(1).start();
+        sim.nodes.get(2).start();
+        sim.expect("there is a leader", 3_000, () -> sim.log.leader() != null);
+    }
+
+    @Test
+    void when_the_node_that_has_fenced_is_gone_then_any_leader_undoes_the_fence() {
+        selfFenceAndLoseThatNode();
+
+        startOtherNodes();
+
+        expectMaster(db1, 5_000);
+        assertThat(sim.reparent().reason()).contains("without a quorum");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pause", "maintenance", "writable replica", "no sign"})
+    void when_the_operator_has_a_hand_in_it_then_no_leader_undoes_the_fence(String reason) {
+        selfFenceAndLoseThatNode();
+        startOtherNodes();
+
+        switch (reason) {
+            case "pause" -> sim.operator.pause(null, HOUR);
+            case "maintenance" -> sim.operator.pause(db1, HOUR);
+            case "writable replica" -> last.setWritable();
+            default -> db1.setSign(Sign.NONE);
+        }
+
+        sim.expectAlways("db1 is read-only", 20_000, () -> !db1.isWritable());
+    }
+
+    @Test
+    void when_the_quorum_depends_on_another_data_centre_then_readiness_names_it() {
+        start(cluster(), 1);
+
+        sim.nodes.get(2).kill();
+        sim.run(3_000);
+
+        assertThat(ready().warnings())
+                .filteredOn(warning -> warning.startsWith("if dc"))
+                .containsExactly("if dc1 fails, this master becomes read-only");
+    }
+
+    @Test
+    void when_a_client_writes_despite_the_self_fence_then_the_node_keeps_disconnecting_it_and_reports_no_success() {
+        start(Setup.asynchronous(MARIADB, 3), 1);
+        sim.every(100, () -> db1.writeAsAdmin(transaction -> {}));
+        demoteWithoutMajority();
+        long disconnections = db1.clientGeneration();
+
+        sim.expectAlways("no success is reported", 10_000, () -> !local.status()
+                .message()
+                .contains("was demoted"));
+
+        assertThat(local.status().message()).contains("READ ONLY ADMIN");
+        assertThat(db1.clientGeneration()).isGreaterThan(disconnections + 10);
     }
 }

@@ -33,7 +33,7 @@ class SettingsScenarioTest extends Scenario {
         assertThat(sim.status().message()).contains("when the master has been dead for " + delay / 1000 + " s");
 
         expectFailover();
-        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("the last [12] s before");
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most [12] s");
         sim.expect("the events run", 5_000, () -> sim.master().enabledEvents().contains("shop.purge"));
     }
 
@@ -116,7 +116,7 @@ class SettingsScenarioTest extends Scenario {
     @ValueSource(strings = {MARIADB, MYSQL})
     void when_the_master_changes_or_restarts_then_its_current_semi_sync_settings_follow_the_role(String version) {
         start(Setup.asynchronous(version, 3).ackTimeout(10_000).timing(6_000, 0));
-        assertThat(ready().worstCaseLossMillis()).isEqualTo(5_000);
+        assertThat(ready().worstCaseLossMillis()).isNull();
 
         db1.setAckTimeout(3_000);
         heliograph("switchover orders --candidate db2:3306");
@@ -148,7 +148,7 @@ class SettingsScenarioTest extends Scenario {
         expectFailover();
 
         assertThat(sim.safety.lostWrites()).isPositive();
-        assertThat(steps(Step.Type.DATA_LOSS)).contains("may be lost");
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("lacks at least", "before it was last seen");
     }
 
     /** With lossless semi-sync, the replica that is down could have the only copy of a write. */
@@ -186,7 +186,7 @@ class SettingsScenarioTest extends Scenario {
         sim.operator.configure(each -> each.withPolicy(FailoverPolicy.asynchronous(5_000, List.of())));
         db1.setAckTimeout(10_000);
         sim.run(3_000);
-        assertThat(ready().worstCaseLossMillis()).isEqualTo(5_000);
+        assertThat(ready().worstCaseLossMillis()).isNull();
         db1.kill();
 
         expectFailover();
@@ -215,5 +215,18 @@ class SettingsScenarioTest extends Scenario {
         db1.kill();
         sim.run(5_000);
         assertThat(blocker().kind()).isEqualTo(Blocker.Kind.ASYNCHRONOUS);
+    }
+
+    @Test
+    void when_an_interrupted_fence_has_turned_semi_sync_off_and_the_master_stays_then_it_is_turned_on_again() {
+        start(Setup.asynchronous(MARIADB, 3).ackTimeout(10_000));
+        db1.freeze();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        db1.thaw();
+        db1.setWaitsForAcks(false);
+
+        expectCompletion();
+        sim.expect("db1 waits for ACKs", 5_000, () -> sim.master() == db1 && db1.waitsForAcks());
     }
 }

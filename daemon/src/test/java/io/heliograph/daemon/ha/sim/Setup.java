@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.Hook;
@@ -31,6 +32,8 @@ final class Setup {
     FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
     boolean isAutomatic = true;
     boolean isStrict;
+    boolean isSelfFencing;
+    FailoverLimit limit = FailoverLimit.DEFAULT;
 
     /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
     boolean hasDefaults;
@@ -90,6 +93,11 @@ final class Setup {
 
     Setup strict() {
         isStrict = true;
+        return this;
+    }
+
+    Setup selfFencing() {
+        isSelfFencing = true;
         return this;
     }
 
@@ -171,9 +179,9 @@ final class Setup {
         return Objects.requireNonNull(hooks.get(hook));
     }
 
-    /** Whether a pre-failover hook powers the master off before it is replaced. */
+    /** Whether a hook powers the master off before it is replaced. */
     boolean hasFencingHook() {
-        return hooks.containsKey(Hook.PRE_FAILOVER);
+        return hooks.containsKey(Hook.FENCE);
     }
 
     /** The master has the scheduled events {@code shop.purge}, and {@code shop.off}, which is disabled. */
@@ -193,7 +201,8 @@ final class Setup {
         return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
-                + ", strict " + isStrict + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
+                + ", strict " + isStrict + ", self-fencing " + isSelfFencing + ", limit " + limit.count()
+                + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
                 + truncatesOnRestart + ", blank after " + blankAfter
                 + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "
                 + unmonitored

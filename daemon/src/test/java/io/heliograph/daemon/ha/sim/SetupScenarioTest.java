@@ -43,10 +43,11 @@ class SetupScenarioTest extends Scenario {
 
     private void expectReady(long millis) {
         sim.expect(
-                "readiness has no warning",
+                "readiness warns of no setting",
                 millis,
                 () -> sim.status().readiness() instanceof Readiness.Ready ready
-                        && ready.warnings().isEmpty()
+                        && ready.warnings().stream()
+                                .allMatch(warning -> sim.setup.requiredAcks == 0 && warning.contains("not fenced"))
                         && hasShortTimeouts(db2)
                         && hasShortTimeouts(last));
     }

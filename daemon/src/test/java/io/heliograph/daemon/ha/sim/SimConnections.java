@@ -65,7 +65,11 @@ final class SimConnections {
 
     /** Whether a packet gets a response, if only a reset. */
     private boolean responds(SimServer server) {
-        return sim.network.isConnected(Network.host(node), Network.host(server))
+        return receives(server) && sim.network.delivers(Network.host(server), Network.host(node));
+    }
+
+    private boolean receives(SimServer server) {
+        return sim.network.delivers(Network.host(node), Network.host(server))
                 && (server.isRunning() || server.state() == SimServer.State.KILLED);
     }
 
@@ -174,6 +178,14 @@ final class SimConnections {
         }
     }
 
+    void readPrivilegedUsers(SimServer server, Consumer<Outcome<List<String>>> done) {
+        query(
+                server.address(),
+                QUERY_TIMEOUT_MILLIS,
+                () -> Outcome.ok(server.committingClient().isEmpty() ? List.of() : List.of(server.committingClient())),
+                done);
+    }
+
     void testReplicationLogin(SimServer replica, Consumer<Outcome<String>> done) {
         query(
                 replica.address(),
@@ -278,7 +290,7 @@ final class SimConnections {
         }
 
         private void deliver(long delay, Simulation.Interference fault) {
-            sim.await(delay, () -> responds(server), sim.now() + RETRANSMISSION_MILLIS, () -> arrive(fault), () -> {});
+            sim.await(delay, () -> receives(server), sim.now() + RETRANSMISSION_MILLIS, () -> arrive(fault), () -> {});
         }
 
         private void arrive(Simulation.Interference fault) {
@@ -295,11 +307,16 @@ final class SimConnections {
             if (outcome.isEmpty() && execution.isWaiting()) {
                 deliver(Simulation.TICK_MILLIS, fault);
             } else if (!fault.losesResponse()) {
-                process.after(sim.latency(server), () -> {
-                    if (!isDone) {
-                        outcome.ifPresentOrElse(this::finish, this::send);
-                    }
-                });
+                sim.await(
+                        sim.latency(server),
+                        () -> sim.network.delivers(Network.host(server), Network.host(node)),
+                        sim.now() + STATEMENT_TIMEOUT_MILLIS,
+                        () -> process.run(() -> {
+                            if (!isDone) {
+                                outcome.ifPresentOrElse(this::finish, this::send);
+                            }
+                        }),
+                        () -> {});
             }
         }
 

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import java.util.ArrayDeque;
@@ -15,6 +16,7 @@ public final class SimExecution<T> {
 
     private static final long LOCK_WAIT_MILLIS = 1_000;
     private static final long READ_ONLY_LOCK_DELAY_MILLIS = 200;
+    private static final long RECONNECT_MILLIS = 250;
     private static final long FENCE_WAIT_MILLIS = 10_000;
     private static final long QUERY_TIMEOUT_MILLIS = 3_000;
     private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
@@ -44,6 +46,11 @@ public final class SimExecution<T> {
             demote();
         } else if (operation instanceof Operation.Fence) {
             fence();
+            verifyFence();
+        } else if (operation instanceof Operation.DisconnectClients) {
+            add("kill clients", server::killClients);
+        } else if (operation instanceof Operation.SetSign set) {
+            add("set the sign " + set.sign(), () -> server.setSign(set.sign()));
         } else if (operation instanceof Operation.StopReceiver stop) {
             add("stop replica io_thread", server::stopReceiver);
             if (!stop.keepsAcks()) {
@@ -112,6 +119,22 @@ public final class SimExecution<T> {
             server.setWaitsForAcks(waitedForAcks);
             fail(Outcome.State.ERROR, "read_only has timed out");
         }));
+    }
+
+    private void verifyFence() {
+        if (server.isMariaDb()) {
+            GtidSet[] fenced = new GtidSet[1];
+            statements.add(new Statement(
+                    "watch the position",
+                    () -> fenced[0] = server.status().originated(),
+                    () -> false,
+                    RECONNECT_MILLIS,
+                    () -> {
+                        if (!fenced[0].contains(server.status().originated())) {
+                            fail(Outcome.State.ERROR, "a client still writes");
+                        }
+                    }));
+        }
     }
 
     private boolean isReadOnly() {

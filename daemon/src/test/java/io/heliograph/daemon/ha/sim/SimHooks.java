@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   <dt>H2<dd>No master is demoted or replaced before pre-failover has succeeded in that reparent; if forced, before it has ended.
  *   <dt>H3<dd>The last pre-promote of the node that publishes a candidate named it, and has succeeded; in a forced failover, has ended.
  *   <dt>H4<dd>Post-promote names the published master after its promotion, and has ended before a leader completes the reparent.
+ *   <dt>H5<dd>The fence hook runs only in a failover that is under way.
  * </dl>
  */
 final class SimHooks {
@@ -29,7 +30,7 @@ final class SimHooks {
     static final long TIMEOUT_MILLIS = 15_000;
     static final String ERROR = "exit code 1: the switch does not respond";
 
-    /** How a hook ends. A pre-failover hook that succeeds has powered the master off, unless in a switchover. */
+    /** How a hook ends. A fence hook that succeeds has powered the master off. */
     enum Behaviour {
         SUCCEEDS(200, ""),
         SLOW(SLOW_MILLIS, ""),
@@ -104,6 +105,10 @@ final class SimHooks {
                         && known.reparentOrNull().phase() == phase
                         && known.master().address().equals(known.isDemoting() ? call.oldMaster() : call.newMaster()),
                 "H4: " + node + " starts " + run + " in another phase, or for another master");
+        sim.check(
+                call.hook() != Hook.FENCE
+                        || (call.kind().isFailover() && known.reparentOrNull().has(Reparent.Fact.UNDER_WAY)),
+                "H5: " + node + " starts " + run + " although a pause could still stop it");
         runs.add(run);
         sim.trace(node + " starts " + run);
         Behaviour configured = sim.setup.behaviour(call.hook());
@@ -113,7 +118,7 @@ final class SimHooks {
         sim.after(behaviour.millis, () -> {
             if (run.failure == null) {
                 sim.trace(run + " ends " + behaviour.failure);
-                if (call.hook() == Hook.PRE_FAILOVER && call.kind().isFailover() && behaviour.failure.isEmpty()) {
+                if (call.hook() == Hook.FENCE && behaviour.failure.isEmpty()) {
                     sim.servers.get(call.oldMaster()).powerOff();
                 }
                 run.end(behaviour.failure);
@@ -126,6 +131,13 @@ final class SimHooks {
             sim.trace(run + " is killed");
             run.end("killed");
         });
+    }
+
+    boolean hasFenced(SimServer server) {
+        return runs.stream()
+                .anyMatch(run -> run.call.hook() == Hook.FENCE
+                        && run.call.oldMaster().equals(server.address())
+                        && hasPassed(run, false));
     }
 
     // ---- properties
@@ -153,7 +165,14 @@ final class SimHooks {
         }
     }
 
+    private boolean skipsHooks() {
+        return sim.cluster().reparentOrNull() != null && sim.reparent().has(Reparent.Fact.SKIPS_HOOKS);
+    }
+
     void onCommit(Command command) {
+        if (skipsHooks()) {
+            return;
+        }
         if (command instanceof Command.PromoteMaster promote
                 && !sim.reparent().to().equals(sim.reparent().from())) {
             checkPreFailover(promote.reparent());
@@ -171,6 +190,7 @@ final class SimHooks {
         RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
         if (command instanceof Command.PromoteMaster promote
                 && sim.setup.hooks().contains(Hook.PRE_PROMOTE)
+                && !skipsHooks()
                 && !promote.command().master().address().equals(known.master().address())) {
             sim.check(
                     runsOf(Hook.PRE_PROMOTE, promote.reparent())

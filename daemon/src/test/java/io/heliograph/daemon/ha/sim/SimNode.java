@@ -18,6 +18,7 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -52,6 +53,9 @@ final class SimNode {
 
     /** While set, it gets responses from the other nodes, but none of their queries. */
     boolean dropsInboundQueries;
+
+    /** While set, it responds to the other nodes, but cannot connect to them. */
+    boolean dropsOutboundQueries;
 
     SimNode(Simulation sim, int index) {
         this.sim = sim;
@@ -169,6 +173,8 @@ final class SimNode {
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,
                         sim.setup.hooksOn(index),
+                        Duration.ofMillis(SimHooks.TIMEOUT_MILLIS),
+                        sim.setup.limit,
                         SimNode.this.toString(),
                         sim.setup.hasDeclaredNodes ? "dc" + index : "elsewhere",
                         (server, name) -> server.host().equals(name)));
@@ -330,7 +336,9 @@ final class SimNode {
                 connections.disconnect(disconnect.server());
             } else if (effect instanceof Effect.KillHook) {
                 sim.hooks.kill(this);
-            } else if (!(effect instanceof Effect.Log || effect instanceof Effect.TransferLeadership)) {
+            } else if (!(effect instanceof Effect.Log
+                    || effect instanceof Effect.ShowOverload
+                    || effect instanceof Effect.TransferLeadership)) {
                 throw new AssertionError("unexpected " + effect);
             }
         }
@@ -348,6 +356,8 @@ final class SimNode {
                 connections.readMissingPrivileges(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadEnabledEvents read) {
                 connections.readEnabledEvents(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.ReadPrivilegedUsers read) {
+                connections.readPrivilegedUsers(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadPurged read) {
                 connections.readPurged(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.TestReplicationLogin test) {
@@ -422,7 +432,7 @@ final class SimNode {
                         sim.latency(),
                         () -> sim.network.isConnected(index, peer.index)
                                 && !peer.process.isFrozen
-                                && (peer == SimNode.this || !peer.dropsInboundQueries),
+                                && (peer == SimNode.this || !(peer.dropsInboundQueries || dropsOutboundQueries)),
                         sim.now() + timeoutMillis,
                         () -> {
                             boolean isUp = peer.isRunning();

@@ -5,6 +5,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
 import io.heliograph.command.Placement;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -43,8 +44,9 @@ final class SimOperator {
     private static final String ALIAS = Simulation.ALIAS;
     private static final Pattern MYSQL = Pattern.compile("mysql -h (\\S+) -P (\\d+) -e '(.*)'");
 
-    /** The status does not offer this one as its command, because the operator is to check the server's data first. */
-    private static final Pattern ACKNOWLEDGE = Pattern.compile("heliograph acknowledge orders --server \\S+");
+    /** The status does not offer these as its command, because the operator is to check the server's data first, or to accept a loss. */
+    private static final Pattern IN_MESSAGE = Pattern.compile(
+            "heliograph acknowledge orders --server \\S+|(?<=instead, run )heliograph failover orders .*--force");
 
     /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
     private static final long REPAIR_MILLIS = 3_000;
@@ -113,7 +115,7 @@ final class SimOperator {
                 : FailoverPolicy.lossless(
                         new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
                         noPromote);
-        return policy.withTiming(setup.timing).withStrict(setup.isStrict);
+        return policy.withTiming(setup.timing).withStrict(setup.isStrict).withSelfFencing(setup.isSelfFencing);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {
@@ -199,7 +201,7 @@ final class SimOperator {
 
     /** Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says. */
     private boolean follow(ActiveCondition condition) {
-        Matcher inMessage = ACKNOWLEDGE.matcher(condition.message());
+        Matcher inMessage = IN_MESSAGE.matcher(condition.message());
         String command = inMessage.find() ? inMessage.group() : condition.command();
         refusal = List.of();
         if (run(command)) {
@@ -225,6 +227,10 @@ final class SimOperator {
             return execute(sim.servers.get(HostPort.parse(mysql.group(1) + ":" + mysql.group(2))), mysql.group(3));
         }
         List<String> words = List.of(command.split(" "));
+        if (words.contains("--failover-limit")) {
+            return sim.status().awaitsFailoverLimit()
+                    && commit(new Command.ReleaseFailovers(List.of(ALIAS), wallMillis()));
+        }
         HostPort server = option(words, "--server");
         return switch (words.get(1)) {
             case "switchover", "failover" -> reparent(words);
@@ -234,7 +240,7 @@ final class SimOperator {
             }
             case "acknowledge" -> words.contains("--stopped")
                     ? declareStopped(sim.servers.get(Objects.requireNonNull(option(words, "--stopped"))))
-                    : commit(new Command.Acknowledge(ALIAS, server));
+                    : acknowledge(server);
             case "rejoin" -> rejoin(HostPort.parse(words.get(3)));
             case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, server, 0, wallMillis(), ""));
             case "publish" -> {
@@ -249,6 +255,14 @@ final class SimOperator {
                 default -> throw new IllegalArgumentException("the operator does not know the command " + command);
             };
         };
+    }
+
+    /** The operator first compares the data of a server that may have diverged, as the message demands. */
+    private boolean acknowledge(@Nullable HostPort server) {
+        boolean hasDiverged = server != null
+                && sim.cluster().roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED)
+                && sim.servers.get(server).hasMoreThan(sim.master());
+        return !hasDiverged && commit(new Command.Acknowledge(ALIAS, server));
     }
 
     private static @Nullable HostPort option(List<String> words, String name) {
@@ -276,6 +290,7 @@ final class SimOperator {
                 cluster,
                 words.get(1).equals("failover")
                         ? Request.failover(candidate, words.contains("--force"), "")
+                                .withSkipsHooks(words.contains("--skip-hooks"))
                         : Request.switchover(
                                 candidate,
                                 Arrays.stream(Blocker.Kind.values())
@@ -430,7 +445,11 @@ final class SimOperator {
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
         boolean hasFailedOnPurged =
                 server.source() == master && !server.isReceiverStarted() && server.needsPurgedOf(master);
-        if (server.hasMoreThan(master) || isShownToNeedPurged(server) || hasFailedOnPurged) {
+        if (server.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(server)) {
+            checkIsShown(server);
+            server.restart(true);
+            return true;
+        } else if (server.hasMoreThan(master) || isShownToNeedPurged(server) || hasFailedOnPurged) {
             checkIsShown(server);
             sim.trace("the operator rebuilds " + server);
             sim.safety.onRebuild(server);

@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
+import io.heliograph.daemon.db.Sign;
 import io.heliograph.net.HostPort;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -149,6 +150,7 @@ public final class SimServer {
     private long lockOwner;
     private long clientGeneration;
     private long lastCommitTime;
+    private Sign sign = Sign.NONE;
 
     // as a master
     private final List<Commit> waiting = new ArrayList<>();
@@ -668,6 +670,14 @@ public final class SimServer {
         return session == lockOwner;
     }
 
+    void setSign(Sign next) {
+        sign = next;
+    }
+
+    Sign sign() {
+        return sign;
+    }
+
     /** {@code set global read_only = 0}. */
     public void setWritable() {
         isReadOnlyPending = false;
@@ -929,6 +939,7 @@ public final class SimServer {
         state = State.RUNNING;
         run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
+        sign = Sign.NONE;
         isOutOfConnections = false;
         isApplierBlocked = false;
         hasLongStatement = false;
@@ -1243,7 +1254,10 @@ public final class SimServer {
                 settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));
             }
         }
-        return settings;
+        Map<String, String> all = new HashMap<>(settings);
+        all.put(ServerStatus.SIGN, sign.comment());
+        all.put(ServerStatus.CLOCK, Long.toString(FIRST_RUN * 1000 + servers.now()));
+        return all;
     }
 
     /** One line for the trace. */

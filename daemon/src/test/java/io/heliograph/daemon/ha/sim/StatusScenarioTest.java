@@ -163,4 +163,35 @@ class StatusScenarioTest extends Scenario {
         expectFailover();
         assertThat(sim.safety.lostWrites()).isZero();
     }
+
+    @Test
+    void
+            when_a_failover_waits_for_the_only_complete_replica_then_the_status_advises_to_wait_and_names_the_price_of_force() {
+        start(Setup.semiSync(MARIADB, 3));
+        db2.stopReplication();
+        last.setApplierBlocked(true);
+        sim.run(5_000);
+
+        db1.kill();
+        sim.run(8_000);
+
+        assertThat(sim.status().command()).doesNotContain("--force");
+        assertThat(sim.status().message()).containsPattern("wait.*To lose \\d+ transactions instead");
+        last.setApplierBlocked(false);
+        expectMaster(last);
+    }
+
+    @Test
+    void when_strict_writes_block_beside_a_healthy_replica_in_maintenance_then_the_status_offers_to_end_that() {
+        start(Setup.semiSync(MARIADB, 3).strict());
+        sim.operator.pause(last, HOUR);
+        sim.run(3_000);
+
+        db2.kill();
+        sim.run(8_000);
+
+        assertThat(sim.status().command()).isEqualTo("heliograph resume --server " + last.address());
+        runShownCommand();
+        expectMaster(db1);
+    }
 }

@@ -40,11 +40,13 @@ final class Wire {
                 report.named(),
                 clusters,
                 evidence,
-                report.hasPreFailoverHook(),
+                report.hooks(),
                 report.unreachable(),
                 report.node(),
                 report.followers(),
-                report.dataCentre());
+                report.dataCentre(),
+                report.hasLeader(),
+                report.isOverloaded());
     }
 
     private static ServerStatus transmit(ServerStatus status) {

@@ -104,7 +104,7 @@ class HeadlineTest {
     void when_automatic_failover_is_on_then_all_is_well_only_while_it_is_ready() {
         automatic(
                 Condition.NONE,
-                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0, List.of()));
+                new Readiness.Ready(HostPort.parse("db2:1"), "", List.of(HostPort.parse("db2:1")), 0L, List.of()));
         expect(Severity.OK, "All is well: 3 data centres agree on 1 master; 1 ready for automatic failover");
 
         automatic(Condition.NONE, PAUSED);
@@ -252,7 +252,7 @@ class HeadlineTest {
                 .put("reason", "why")
                 .put("command", "cure");
 
-        assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|restore|token|notifications) .*");
+        assertThat(worst().text()).matches("dc2/(certificate|configuration|dns|restore|token|notifications|probes) .*");
         assertThat(worst().advice()).isEqualTo("why. Run: cure");
         assertThat(worst().severity())
                 .isEqualTo(

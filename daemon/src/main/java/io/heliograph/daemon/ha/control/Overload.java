@@ -1,0 +1,55 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.model.Moment;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
+
+/** Notices that this node cannot keep up with its probes, and reports that once. */
+final class Overload {
+
+    /** A master is probed at least every three seconds, and a probe times out after two. */
+    static final Duration MAX_PROBE_GAP = Duration.ofSeconds(6);
+
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+    /** One stall of the process makes one check fail, and is no overload. */
+    private static final int FAILED_CHECKS = 3;
+
+    private static final Duration RECOVERY = Duration.ofSeconds(30);
+
+    private final Context context;
+    private @Nullable Moment checkAt;
+    private @Nullable Moment recoveredAt;
+    private int failedChecks;
+
+    Overload(Context context) {
+        this.context = context;
+    }
+
+    boolean holds() {
+        return failedChecks >= FAILED_CHECKS;
+    }
+
+    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}; asked once a second */
+    void tick(BooleanSupplier isAnyProbeLate) {
+        if (!context.hasCome(checkAt)) {
+            return;
+        }
+        checkAt = context.moment().plus(CHECK_INTERVAL);
+        boolean before = holds();
+        if (isAnyProbeLate.getAsBoolean()) {
+            failedChecks++;
+            recoveredAt = context.moment().plus(RECOVERY);
+        } else if (context.hasCome(recoveredAt)) {
+            failedChecks = 0;
+        }
+        if (holds() != before) {
+            context.emit(new Effect.ShowOverload(holds()));
+            context.log(
+                    Level.WARN, holds() ? "Probes are late: " + ConditionText.PROBES_LATE : "Probes are on time again");
+        }
+    }
+}

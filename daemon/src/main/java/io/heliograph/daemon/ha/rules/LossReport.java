@@ -1,0 +1,111 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * What a failover says about its old master: whether that is fenced, and what is lost. <b>A total needs proof of when the old master stopped
+ * accepting writes.</b> A self-fence is none, because the node that is cut off with the master may have failed, too.
+ */
+final class LossReport {
+
+    /** The old master has accepted no write for {@code ageMillis}. */
+    private record Fence(long ageMillis, String proof) {}
+
+    private final Round round;
+    private final Reparent reparent;
+    private final HostPort master;
+
+    LossReport(Round round) {
+        this.round = round;
+        this.reparent = round.reparent();
+        this.master = reparent.from();
+    }
+
+    /** Valid once the receivers are stopped. */
+    Step fencedStep() {
+        String receivers = TimelineText.receiversStopped(master, round.attempt().pendingFence);
+        if (isFencedBySemiSync() || isSeenReadOnly()) {
+            return round.step(Step.Type.FENCED, receivers);
+        }
+        return fence().map(fence -> round.step(Step.Type.FENCED, fence.proof() + "; " + receivers))
+                .orElse(round.step(Step.Type.NOT_FENCED, TimelineText.mayStillAcceptWrites(master, receivers)));
+    }
+
+    /** What the new master lacks, as far as any node has seen; empty if nothing is lost. */
+    String describe(HostPort candidate) {
+        ServerStatus promoted = round.at(candidate).server();
+        GtidSet lost = round.loss().transactions(promoted);
+        for (HostPort server : round.view().reachable()) {
+            lost = lost.union(round.at(server)
+                    .server()
+                    .retrieved()
+                    .subtract(round.at(server).errant())
+                    .subtract(promoted.retrieved()));
+        }
+        List<String> parts = new ArrayList<>();
+        if (!lost.isEmpty()) {
+            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, isFencedBySemiSync()));
+        }
+        if (!isFencedBySemiSync() && !isSeenReadOnly()) {
+            parts.add(fence().map(fence -> total(fence, promoted))
+                    .orElse(TimelineText.lostWithoutFence(
+                            round.loss().millis(promoted).map(DataLoss::seconds).orElse(null),
+                            SelfFence.appliesTo(round.cluster()))));
+        }
+        return String.join("; ", parts);
+    }
+
+    private String total(Fence fence, ServerStatus promoted) {
+        return round.loss()
+                .millisUntil(fence.ageMillis(), promoted)
+                .map(millis -> TimelineText.lostAtMost(DataLoss.seconds(millis), fence.proof()))
+                .orElse(TimelineText.LOST_UNKNOWN_PERIOD);
+    }
+
+    /** The earliest proof that no probe has contradicted since. */
+    private Optional<Fence> fence() {
+        Moment now = round.now().monotonic();
+        Stream<Fence> byHook = round.attempt().hooks().fencedAt(reparent, now).stream()
+                .map(at -> new Fence(now.since(at).toMillis(), TimelineText.FENCED_BY_HOOK));
+        Stream<Fence> byPort = Stream.ofNullable(round.attempt().refusingSince)
+                .map(at -> new Fence(now.since(at).toMillis(), TimelineText.portRefused(master)));
+        return Stream.concat(byHook, byPort)
+                .filter(fence -> !round.isReachable(master)
+                        && round.loss().positions().stream().allMatch(seen -> seen.ageMillis() >= fence.ageMillis()))
+                .max(Comparator.comparingLong(Fence::ageMillis));
+    }
+
+    private boolean isSeenReadOnly() {
+        return round.isReachable(master)
+                && !round.at(master).writable()
+                && !round.attempt().hasPrivilegedUsers
+                && round.attempt().errorOf(master).isEmpty()
+                && !round.probes().get(master).bypassesReadOnly();
+    }
+
+    /** Only for a protected cluster do the nodes check that the master's commits keep waiting for ACKs. */
+    private boolean isFencedBySemiSync() {
+        return reparent.semiSync().requiredAcks() > 0
+                && round.cluster().roles().isProtected()
+                && (reparent.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                        || (reparent.kind() == Reparent.Kind.MANUAL_FAILOVER && areSemiSyncReplicasVerified()));
+    }
+
+    private boolean areSemiSyncReplicasVerified() {
+        return reparent.semiSync().servers().stream()
+                .filter(server -> !server.equals(master))
+                .allMatch(server ->
+                        round.isReachable(server) && Replicas.isVerified(round.cluster(), server, round.at(server)));
+    }
+}

@@ -1,0 +1,71 @@
+package io.heliograph.daemon.ha.rules;
+
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+
+/**
+ * Tells a dead master from one that the nodes cannot see. That no replica is seen connected proves nothing: the connected ones may be hidden by the
+ * same firewall, and a backup may have stopped the others.
+ */
+public final class Witnesses {
+
+    private final RegisteredCluster cluster;
+    private final ClusterView view;
+    private final HostPort published;
+    private final ProbeResult master;
+
+    /** @param view the majority's, for which {@link Membership#isMasterDead} holds */
+    public Witnesses(RegisteredCluster cluster, ClusterView view) {
+        this.cluster = cluster;
+        this.view = view;
+        this.published = cluster.master().address();
+        this.master = view.get(published);
+    }
+
+    /**
+     * Whether a replica is seen to have lost the master. One that had lost it long before counts only if no other replica has vanished. A master
+     * that is being promoted has no replicas yet, and one whose address another server has taken needs no witness.
+     */
+    public boolean confirmDeath() {
+        return master.isReachable()
+                || cluster.isChangingMaster()
+                || view.results()
+                        .filter(this::hasLostMaster)
+                        .anyMatch(replica -> wasReceiving(replica)
+                                || (Replicas.isReceiverStarted(replica)
+                                        && vanished().isEmpty()));
+    }
+
+    /** As {@link #confirmDeath}, unless the master may be at work behind a partition, with replicas that would block a failover. */
+    public boolean allowBlanking() {
+        List<HostPort> vanished = master.state() == ProbeResult.State.UNREACHABLE ? vanished() : List.of();
+        return confirmDeath()
+                && vanished.size() < view.reachable().size()
+                && vanished.stream().noneMatch(cluster.roles().members()::contains);
+    }
+
+    /** A receiver that the operator has stopped has no error. */
+    private boolean hasLostMaster(ProbeResult replica) {
+        return !replica.isConnected()
+                && (published.equals(replica.source()) || ProbeResult.UNKNOWN.equals(replica.source()))
+                && replica.server().sources().stream()
+                        .allMatch(
+                                source -> source.isStarted() || !source.error().isEmpty());
+    }
+
+    /** The replicas that have gone silent together with the master. */
+    private List<HostPort> vanished() {
+        return view.servers().keySet().stream()
+                .filter(server ->
+                        !server.equals(published) && !view.isReachable(server) && wasReceiving(view.get(server)))
+                .toList();
+    }
+
+    /** Whether it replicated until the master was last seen. True if the nodes have started since. */
+    private boolean wasReceiving(ProbeResult replica) {
+        return replica.history().receivedMillis() <= master.history().aliveMillis() + ClusterView.FRESH.toMillis();
+    }
+}

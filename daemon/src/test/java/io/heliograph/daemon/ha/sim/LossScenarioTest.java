@@ -1,0 +1,169 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Hook;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What readiness, timeline and history say about a loss. {@link Losses} compares that with the real one throughout. */
+class LossScenarioTest extends Scenario {
+
+    private MeasuredLoss awaitMeasurement(int failover) {
+        sim.expect(
+                "the loss is measured",
+                15_000,
+                () -> sim.log.state().history().all().get(failover).loss() != null);
+        return sim.log.state().history().all().get(failover).loss();
+    }
+
+    @Test
+    void when_nothing_fences_a_cut_off_master_then_it_is_replaced_and_no_total_is_given() {
+        start(Setup.asynchronous(MYSQL, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
+        assertThat(ready().worstCaseLossMillis()).isNull();
+
+        sim.network.isolateDataCentre(0);
+
+        expectFailover();
+        assertThat(db1.isWritable()).isTrue();
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("not fenced").doesNotContain("at most");
+        assertThat(stepTypes()).doesNotContain(Step.Type.FENCED);
+    }
+
+    @Test
+    void when_a_hook_fences_after_a_long_delay_then_both_totals_include_that_time() {
+        start(Setup.asynchronous(MYSQL, 3).timing(30_000, HOUR).hook(Hook.FENCE, SimHooks.Behaviour.SLOW));
+        long promised = ready().worstCaseLossMillis();
+
+        isolateMasterWithApplication();
+        expectMaster(db2, 60_000);
+
+        assertThat(sim.safety.losses.lostMillis(db1)).isBetween(30_000 + SimHooks.SLOW_MILLIS, promised);
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most 4\\d s");
+    }
+
+    @Test
+    void when_the_master_has_crashed_then_the_delay_adds_nothing_to_the_total() {
+        start(Setup.asynchronous(MYSQL, 3).timing(30_000, HOUR));
+
+        db1.kill();
+        expectMaster(db2, 40_000);
+
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most [12] s").contains("refused connections");
+    }
+
+    @Test
+    void when_a_cut_off_master_crashes_later_then_the_total_runs_until_its_port_refuses() {
+        start(Setup.asynchronous(MYSQL, 3).timing(30_000, HOUR));
+        Runnable heal = isolateMasterWithApplication();
+        sim.run(20_000);
+
+        db1.kill();
+        heal.run();
+        expectMaster(db2, 20_000);
+
+        assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most 2\\d s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB})
+    void when_the_old_master_returns_after_a_second_failover_and_during_a_pause_then_its_entry_gets_the_real_loss(
+            String version) {
+        start(Setup.asynchronous(version, 4).timing(1_400, 0));
+        Runnable heal = isolateMasterWithApplication();
+        expectFailover();
+        sim.run(10_000);
+        SimServer second = sim.master();
+        second.kill();
+        sim.expect(
+                "there is a third master",
+                12_000,
+                () -> sim.master() != second && sim.master().isWritable());
+        sim.operator.pause(null, HOUR);
+        sim.log.elect(sim.nodes.get(2));
+
+        heal.run();
+
+        MeasuredLoss loss = awaitMeasurement(0);
+        assertThat(loss.count()).isEqualTo(db1.missingOn(sim.master()).size()).isGreaterThan(100);
+        assertThat(loss.isExact()).isTrue();
+        db1.rebuildFrom(sim.master());
+        sim.run(10_000);
+        assertThat(awaitMeasurement(0)).isEqualTo(loss);
+    }
+
+    @Test
+    void when_no_write_of_a_mariadb_master_was_replicated_then_those_of_its_predecessor_are_not_counted() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.applications.isIdle = true;
+        heliograph("switchover orders --candidate db2:3306");
+        expectCompletion();
+        sim.run(5_000);
+        db2.write();
+        db2.write();
+        db2.kill();
+        sim.expect(
+                "db2 is replaced",
+                12_000,
+                () -> sim.master() != db2 && sim.master().isWritable());
+
+        db2.restart(true);
+
+        assertThat(awaitMeasurement(1)).returns(2L, MeasuredLoss::count).returns(false, MeasuredLoss::isExact);
+    }
+
+    @Test
+    void when_a_client_writes_despite_read_only_then_it_is_warned_of_disconnected_and_counted() {
+        start(Setup.asynchronous(MARIADB, 3));
+        db1.setCommittingClient("shop");
+        sim.every(700, () -> {
+            if (!db1.committingClient().isEmpty()) {
+                db1.writeAsAdmin(transaction -> {});
+            }
+        });
+        sim.run(25_000);
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("shop; revoke READ ONLY ADMIN"));
+        Runnable heal = isolateMasterWithApplication();
+        expectFailover();
+
+        heal.run();
+        sim.run(60_000);
+
+        long disconnections = db1.clientGeneration();
+        sim.expectAlways(
+                "the status is critical", 5_000, () -> sim.status().worst().severity() == Condition.Severity.CRITICAL);
+        assertThat(db1.clientGeneration()).isGreaterThan(disconnections + 5);
+        db1.setCommittingClient("");
+        sim.run(10_000);
+        assertThat(sim.status().has(Condition.SPLIT_BRAIN)).isFalse();
+        assertThat(awaitMeasurement(0).count())
+                .isEqualTo(db1.missingOn(sim.master()).size());
+    }
+
+    @Test
+    void when_a_master_reuses_gtids_that_a_replica_has_while_that_is_down_then_the_replica_is_suspect() {
+        start(Setup.asynchronous(MARIADB, 3));
+        Runnable reconnect = cutFromMaster(db2);
+        sim.applications.isIdle = true;
+        SimServer.Backup afterTheCrash = db1.backUp();
+        db1.write();
+        sim.run(2_000);
+        last.kill();
+        db1.restore(afterTheCrash);
+        reconnect.run();
+        sim.applications.isIdle = false;
+        expectMaster(db1);
+        sim.run(2_000);
+
+        last.restart(true);
+        sim.run(5_000);
+
+        assertThat(last.replicatesFrom(db1)).isTrue();
+        assertThat(sim.status().message()).contains(last.address() + " may have transactions");
+        assertThat(ready().candidates()).containsExactly(db2.address());
+    }
+}

@@ -1,0 +1,94 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.fsm.MasterChange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all acknowledged writes of the old master
+ * that the new one lacks, whether any node could see them or not, and also those after the promotion.
+ */
+final class Losses {
+
+    private static final Pattern TOTAL = Pattern.compile("at most (\\d+) s of writes are lost");
+    private static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
+
+    private record Failover(Reparent reparent, List<SimServer.Transaction> lost) {
+        String report() {
+            return reparent.timeline().stream()
+                    .filter(step -> step.type() == Step.Type.DATA_LOSS)
+                    .map(Step::text)
+                    .collect(Collectors.joining());
+        }
+
+        long lostMillis() {
+            return lost.isEmpty()
+                    ? 0
+                    : lost.get(lost.size() - 1).time() - lost.get(0).time();
+        }
+    }
+
+    private final Simulation sim;
+
+    /** By old master, until that is promoted again. */
+    private final Map<SimServer, Failover> failovers = new HashMap<>();
+
+    Losses(Simulation sim) {
+        this.sim = sim;
+    }
+
+    /** @param lost the acknowledged writes that the new master lacks, oldest first */
+    void onFailover(SimServer old, Reparent reparent, List<SimServer.Transaction> lost) {
+        Failover failover = new Failover(reparent, new ArrayList<>(lost));
+        failovers.put(old, failover);
+        Matcher total = TOTAL.matcher(failover.report());
+        sim.check(
+                !total.find() || failover.lostMillis() <= 1_000 * Long.parseLong(total.group(1)),
+                "S2: the writes of " + failover.lostMillis() + " ms are lost, and the timeline says: "
+                        + failover.report());
+    }
+
+    void onAckAfterFailover(SimServer old, SimServer.Transaction transaction) {
+        Failover failover = failovers.get(old);
+        if (failover != null) {
+            failover.lost.add(transaction);
+            sim.check(
+                    failover.report().contains(NOT_FENCED),
+                    "S1: the replaced " + old + " acknowledges a write, and the timeline says: " + failover.report());
+        }
+    }
+
+    void onMeasured(Command.RecordLoss record) {
+        MasterChange change = sim.log.state().history().all().stream()
+                .filter(each -> each.revision().value() == record.revision())
+                .findFirst()
+                .orElseThrow();
+        SimServer old = sim.servers.get(change.from());
+        Failover failover = failovers.get(old);
+        if (failover != null && failover.reparent.id() < change.revision().index()) {
+            long lost = failover.lost.stream()
+                    .filter(each -> !sim.master().has(each) && (record.loss().isExact() || old.has(each)))
+                    .count();
+            sim.check(
+                    record.loss().count() >= lost || sim.safety.hasReusedGtids(),
+                    "S2: " + old + " had " + lost + " lost writes, and the history says " + record.loss());
+        }
+    }
+
+    /** The period of acknowledged writes that the failover of this master has lost so far. */
+    long lostMillis(SimServer old) {
+        return failovers.containsKey(old) ? failovers.get(old).lostMillis() : 0;
+    }
+
+    void forget(SimServer server) {
+        failovers.remove(server);
+    }
+}

@@ -1,0 +1,10 @@
+package io.heliograph.command;
+
+/**
+ * The transactions that the old master of a failover had when it returned, and that the cluster lacks.
+ *
+ * @param gtids in MySQL's notation; for MariaDB, {@code DOMAIN-SERVER_ID:FIRST-LAST}. Empty for none
+ * @param count the number of those transactions
+ * @param isExact false if the server had restarted, which can have removed further transactions from its binary log
+ */
+public record MeasuredLoss(String gtids, long count, boolean isExact) {}

@@ -51,6 +51,9 @@ final class RelayedServers implements AutoCloseable {
     private final List<TcpRelay> relays = new ArrayList<>();
     private List<String> options = List.of();
 
+    /** Precedes the command line of each MariaDB server. */
+    List<String> commandPrefix = List.of();
+
     RelayedServers(Product product) {
         this.product = product;
     }
@@ -83,8 +86,12 @@ final class RelayedServers implements AutoCloseable {
 
     private RealServer launch(int number) {
         String id = "--server-id=" + number;
+        String[] ofMariaDb = withOptions(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE");
+        if (!commandPrefix.isEmpty()) {
+            return MariaDbServer.startAt(commandPrefix, "127.0.0.1", FreePorts.next(), ofMariaDb);
+        }
         return product == Product.MARIADB
-                ? MariaDbServer.start(withOptions(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE"))
+                ? MariaDbServer.start(ofMariaDb)
                 : MySqlServer.start(Release.V8_4, withOptions(id, Release.V8_4.semiSyncPlugins()));
     }
 
@@ -151,6 +158,11 @@ final class RelayedServers implements AutoCloseable {
         return IntStream.rangeClosed(1, servers.size())
                 .mapToObj(number -> server(number).url().replace(server(number).address(), address(number)))
                 .toList();
+    }
+
+    /** For an application that a firewall admits while the {@link #network} is frozen. */
+    List<String> directJdbcUrls() {
+        return servers.stream().map(Server::url).toList();
     }
 
     /** The section {@code topology} of a node's configuration. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Assumptions;
  * PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store and no database, so that each runs in a
  * container.
  */
-final class ServerBinaries {
+public final class ServerBinaries {
     private static final List<Path> DEBIAN_BIN = Stream.of("/usr/local/bin", "/usr/bin", "/usr/local/sbin", "/usr/sbin")
             .map(Path::of)
             .toList();
@@ -152,7 +152,7 @@ final class ServerBinaries {
      *
      * @param server consul, zookeeper, mariadb, mysql, postgresql, openssl, chromium, haproxy, pgbouncer, curl, jq, promtool or kubernetes
      */
-    static RuntimeException missing(String server) {
+    public static RuntimeException missing(String server) {
         if ("true".equals(System.getenv("CI"))) {
             throw new IllegalStateException(
                     "needs " + server + ", which is not installed, and no container engine is running; CI=true does not"

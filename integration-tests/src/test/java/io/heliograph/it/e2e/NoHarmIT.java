@@ -1,0 +1,383 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.GroupBuilder;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.e2e.RelayedServers.Product;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.ServerBinaries;
+import io.heliograph.testing.Patience;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Firewalls, starved nodes and a silent name server, around servers that are healthy. The application connects directly, and writes throughout. */
+@Tag("ha")
+class NoHarmIT {
+
+    private static final Duration SOON = Patience.seconds(30);
+
+    /** Several times what a self-fence, or the blanking of the keys, needs. */
+    private static final Duration FAULT = Duration.ofSeconds(10);
+
+    private static final String NAME_SERVER = "127.0.53.53";
+
+    @TempDir
+    Path directory;
+
+    private final Deque<AutoCloseable> started = new ArrayDeque<>();
+    private HeliographGroup group;
+    private RelayedServers servers;
+    private WritingApplication application;
+
+    @AfterEach
+    void stop() throws Exception {
+        while (!started.isEmpty()) {
+            started.pop().close();
+        }
+    }
+
+    // ---- faults of the nodes
+
+    @Test
+    void when_the_nodes_are_cut_off_starved_or_blind_then_a_healthy_master_keeps_its_writes_and_its_keys()
+            throws Exception {
+        start(HeliographGroup.builder().withRaftRelays(), new RelayedServers(Product.MARIADB), "--max-data-loss 10s");
+
+        hideReplicas();
+        group.hang("dc1");
+        expectNoHarm("one node is cut off");
+        group.hang("dc2");
+        expectNoHarm("all nodes are cut off");
+        healAll();
+
+        List<HeliographNode> starved = group.others(group.awaitLeader());
+        starved.forEach(HeliographNode::pause);
+        servers.run(3, "stop replica");
+        expectNoHarm("two nodes are starved during a backup");
+        starved.forEach(HeliographNode::resume);
+
+        servers.network(2).freeze();
+        servers.network(1).freeze();
+        expectNoHarm("the nodes reach only the stopped replica");
+        eventually(
+                () -> assertThat(topology("orders").path("condition").asText()).isEqualTo("unreachable-master"));
+        assertThat(topology("orders").path("blank").asBoolean()).isFalse();
+        assertThat(topology("orders").has("lastOperation")).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_self_fencing_is_on_then_it_waits_while_a_leader_reaches_the_master_and_any_leader_undoes_it(
+            Product product) throws Exception {
+        start(
+                HeliographGroup.builder().withRaftRelays(),
+                new RelayedServers(product),
+                "--max-data-loss 10s --self-fencing");
+        String variable = servers.either("init_slave", "init_replica");
+        servers.run(1, "set global " + variable + " = 'do 1'");
+        HeliographNode alone = group.others(group.awaitLeader()).get(0);
+        List<HeliographNode> majority = group.others(alone);
+
+        hideReplicas();
+        group.hang(alone.id());
+        expectNoHarm("one node is cut off");
+
+        majority.forEach(HeliographNode::pause);
+        long begin = System.nanoTime();
+        eventually(() -> assertThat(isWritable(1)).isFalse());
+        report(product + ": self-fence after the leader has stalled", begin);
+        alone.kill9();
+        servers.network(2).heal();
+        servers.network(3).heal();
+        majority.forEach(HeliographNode::resume);
+        group.awaitLeaderAmong(majority);
+        begin = System.nanoTime();
+        application.awaitWrites(1);
+        report(product + ": undone without the node that fenced", begin);
+        assertThat(topology("orders").at("/lastOperation/reason").asText()).contains("without a quorum");
+
+        heliograph("cluster configure orders --no-self-fencing");
+        eventually(() ->
+                assertThat(servers.query(1, "select @@global." + variable)).isEqualTo("do 1"));
+        servers.run(1, "set global read_only = 1");
+        await("the operator's read_only")
+                .during(FAULT.dividedBy(2))
+                .atMost(SOON)
+                .until(() -> !isWritable(1));
+    }
+
+    // ---- a firewall that admits only the application
+
+    @ParameterizedTest
+    @EnumSource
+    void when_two_masters_are_cut_off_then_one_failover_waits_for_the_limit_and_the_history_gets_the_real_loss(
+            Product product) throws Exception {
+        start(oneNode(), new RelayedServers(product), "--max-data-loss 10s");
+        RelayedServers users = new RelayedServers(Product.MARIADB);
+        protect("users", users, 2, "--max-data-loss 10s");
+        assertThat(heliograph("cluster show orders")).contains("worst-case data loss: unbounded", "not fenced");
+
+        servers.network(1).freeze();
+        awaitFailover("orders");
+        users.network(1).freeze();
+
+        assertThat(failover().path("dataLoss").asText())
+                .contains("not fenced: writes that the old master still accepts are lost");
+        eventually(() -> assertThat(headline().path("advice").asText()).contains("and wait: users;"));
+        await("the keys of users")
+                .during(FAULT.dividedBy(2))
+                .atMost(SOON)
+                .until(() -> !topology("users").path("blank").asBoolean()
+                        && !topology("users").has("lastOperation"));
+        heliograph(headline().path("command").asText().substring("heliograph ".length()));
+        awaitFailover("users");
+
+        application.stop();
+        servers.network(1).heal();
+        expectMeasuredLoss();
+    }
+
+    @Test
+    void when_the_application_has_all_privileges_then_readiness_warns_and_the_fence_is_not_taken_to_work()
+            throws Exception {
+        start(oneNode(), new RelayedServers(Product.MARIADB), "--max-data-loss 10s");
+        servers.run(
+                1,
+                "set sql_log_bin = 0",
+                "grant read only admin on *.* to " + MariaDbReplicas.APPLICATION,
+                "grant select on mysql.* to " + MariaDbReplicas.ADMIN);
+        eventually(() -> assertThat(topology("orders").at("/readiness/warnings").toString())
+                .contains("read_only would not fence", MariaDbReplicas.APPLICATION));
+
+        servers.network(1).freeze();
+        awaitFailover("orders");
+        servers.network(1).heal();
+
+        eventually(() ->
+                assertThat(headline().path("advice").asText()).contains("commits writes although it is read-only"));
+        // the leader kills the connections of this test, too
+        await("repeated disconnections")
+                .atMost(SOON)
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .until(() -> kills() > 30);
+        assertThat(group.awaitLeader().log()).doesNotContain("its clients are disconnected");
+        application.stop();
+        expectMeasuredLoss();
+    }
+
+    // ---- hooks
+
+    @Test
+    void when_hooks_hang_then_a_pause_stops_the_failover_only_before_the_fence_and_skip_hooks_gets_past_that()
+            throws Exception {
+        Path hook = Files.writeString(
+                directory.resolve("hook"),
+                """
+           #!/bin/sh
+           touch "$0.$HELIOGRAPH_HOOK"
+           [ -e "$0.$HELIOGRAPH_HOOK.passes" ] || sleep 600
+           """);
+        Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
+        start(
+                oneNode().hooks(Map.of("pre-failover", hook.toString(), "fence", hook.toString(), "timeout", "600s")),
+                new RelayedServers(Product.MARIADB),
+                "--no-strict");
+
+        servers.kill(1);
+        eventually(() -> assertThat(directory.resolve("hook.pre-failover")).exists());
+        assertThat(heliograph("pause orders --for 10m")).doesNotContain("abort orders");
+        assertThat(topology("orders").at("/lastOperation/reason").asText()).startsWith("stopped by a pause");
+        assertThat(servers.replicaStatus(2, "Replica_IO_Running")).isEqualTo("Connecting");
+
+        Files.createFile(directory.resolve("hook.pre-failover.passes"));
+        heliograph("resume orders");
+        eventually(() -> assertThat(directory.resolve("hook.fence")).exists());
+        assertThat(heliograph("pause orders --for 10m")).contains("is running", "heliograph abort orders");
+
+        heliograph("failover orders --force --skip-hooks --yes");
+        assertThat(isWritable(master())).isTrue();
+    }
+
+    // ---- a silent name server
+
+    @Test
+    void when_the_replicas_hang_in_a_dns_lookup_then_the_timeline_names_that_and_advises_no_force() throws Exception {
+        if (Distribution.run(List.of("unshare", "--mount", "true"), Map.of()).exitCode() != 0) {
+            throw ServerBinaries.missing("namespaces");
+        }
+        started.push(new DatagramSocket(new InetSocketAddress(NAME_SERVER, 53)));
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
+        Path resolver = Files.writeString(
+                directory.resolve("resolv.conf"),
+                "nameserver " + NAME_SERVER + "\nsearch .\noptions timeout:10 attempts:2\n");
+        RelayedServers isolated = new RelayedServers(Product.MARIADB);
+        isolated.commandPrefix = List.of(
+                "unshare",
+                "--mount",
+                "sh",
+                "-c",
+                "mount --bind %s /etc/hosts && mount --bind %s /etc/resolv.conf && exec \"$@\""
+                        .formatted(hosts, resolver),
+                "sh");
+        start(oneNode(), isolated, "--no-strict");
+        for (int replica : List.of(2, 3)) {
+            servers.run(replica, "stop replica", "change master to master_host = 'localhost'", "start replica");
+            eventually(() -> assertThat(servers.replicaStatus(replica, "Replica_IO_Running"))
+                    .isEqualTo("Yes"));
+        }
+        await("readiness").during(Duration.ofSeconds(3)).atMost(SOON).until(() -> topology("orders")
+                .at("/readiness/ready")
+                .asBoolean());
+
+        Files.writeString(hosts, "");
+        servers.kill(1);
+
+        eventually(() ->
+                assertThat(headline().path("advice").asText()).contains("DNS lookup", "heliograph doctor orders"));
+        await("the end of the lookup").atMost(SOON.plusMinutes(1)).until(() -> master() != 1);
+        assertThat(failover().path("timeline").findValuesAsText("text"))
+                .noneMatch(text -> text.contains("--force") || text.contains("is unreachable"));
+    }
+
+    // ---- fixture
+
+    private static GroupBuilder oneNode() {
+        return HeliographGroup.builder().nodes("dc1");
+    }
+
+    private void start(GroupBuilder nodes, RelayedServers orders, String options) throws Exception {
+        Map<String, Object> topology = new HashMap<>(RelayedServers.topology());
+        topology.putAll(Map.of("blank-after", "3s", "failover-limit", options.contains("--max-data-loss") ? 1 : 10));
+        group = nodes.topology(topology).start();
+        started.push(group);
+        servers = orders;
+        protect("orders", orders, 3, options);
+        application = WritingApplication.start(orders.directJdbcUrls().subList(0, 1));
+        started.push(application);
+        application.awaitWrites(100);
+    }
+
+    private void protect(String alias, RelayedServers cluster, int count, String options) throws Exception {
+        started.push(cluster);
+        cluster.start(count);
+        group.awaitLeader()
+                .put("/v1/clusters/" + alias, Map.of("master", cluster.address(1), "servers", cluster.addresses()))
+                .orThrow();
+        eventually(() ->
+                assertThat(cluster.replicaStatus(count, "Replica_IO_Running")).isEqualTo("Yes"));
+        heliograph("cluster configure " + alias + " --auto-failover " + options);
+        eventually(() ->
+                assertThat(topology(alias).at("/readiness/ready").asBoolean()).isTrue());
+    }
+
+    /** From the nodes only: a replica's connection to the master does not pass its own relay. */
+    private void hideReplicas() {
+        servers.network(2).freeze();
+        servers.network(3).freeze();
+    }
+
+    private void healAll() {
+        group.healAll();
+        servers.network(2).heal();
+        servers.network(3).heal();
+    }
+
+    private void expectNoHarm(String fault) throws SQLException {
+        long kills = kills();
+        await(fault).during(FAULT).atMost(SOON).failFast(() -> !isWritable(1)).until(() -> isWritable(1));
+        application.awaitWrites(10);
+        assertThat(kills()).as("killed connections while " + fault).isEqualTo(kills);
+    }
+
+    private long kills() throws SQLException {
+        return Long.parseLong(
+                servers.query(
+                        1,
+                        servers.either(
+                                "select variable_value from information_schema.global_status where variable_name = 'COM_KILL'",
+                                "select count_star from performance_schema.events_statements_summary_global_by_event_name where event_name = 'statement/sql/kill'")));
+    }
+
+    /** Each row is one transaction. */
+    private void expectMeasuredLoss() {
+        // the old master is no longer disconnecting its clients by then
+        await("the measurement")
+                .during(Duration.ofSeconds(1))
+                .atMost(SOON)
+                .until(() -> failover().hasNonNull("measuredLoss")
+                        && !headline().path("severity").asText().equals("critical"));
+        String rows = "select count(*) from numbers";
+        eventually(() -> assertThat(failover().at("/measuredLoss/count").asLong())
+                .isPositive()
+                .isEqualTo(Long.parseLong(servers.query(1, rows)) - Long.parseLong(servers.query(master(), rows))));
+        assertThat(failover().at("/measuredLoss/exact").asBoolean()).isTrue();
+        assertThat(heliograph("history orders"))
+                .contains(failover().at("/measuredLoss/gtids").asText());
+    }
+
+    private void awaitFailover(String alias) {
+        eventually(() ->
+                assertThat(topology(alias).at("/lastOperation/phase").asText()).isEqualTo("done"));
+    }
+
+    private boolean isWritable(int server) throws SQLException {
+        return servers.query(server, "select @@global.read_only").equals("0");
+    }
+
+    private int master() {
+        return servers.addresses().indexOf(topology("orders").path("master").asText()) + 1;
+    }
+
+    private JsonNode topology(String alias) {
+        return group.awaitLeader().get("/v1/clusters/" + alias + "/topology").body();
+    }
+
+    private JsonNode failover() {
+        return group.awaitLeader().get("/v1/history?cluster=orders").body().path(0);
+    }
+
+    private JsonNode headline() {
+        return group.awaitLeader().get("/v1/status").body().path("headline");
+    }
+
+    /** Requires exit code 0, and returns all output. */
+    private String heliograph(String arguments) {
+        CliResult result = Distribution.cli(
+                List.of(arguments.split(" ")),
+                Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
+        assertThat(result.exitCode()).as("%s: %s", arguments, result).isZero();
+        return result.toString();
+    }
+
+    private static void eventually(ThrowingRunnable assertion) {
+        await().atMost(SOON).untilAsserted(assertion);
+    }
+
+    private static void report(String what, long begin) {
+        System.out.printf(Locale.ROOT, "%s: %.1f s%n", what, (System.nanoTime() - begin) / 1e9);
+    }
+}

@@ -166,7 +166,7 @@ public sealed interface Command {
 
     /**
      * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
-     * blanks the keys, unless it needs the pre-failover hook, whose veto must change nothing: then {@link BlankMaster} follows.
+     * blanks the keys, unless it needs a hook, whose failure must change nothing: then {@link BlankMaster} follows.
      * An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
      * the maintenance of either server, and unless a semi-sync cluster is protected.
      *

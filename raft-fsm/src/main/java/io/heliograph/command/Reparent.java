@@ -132,7 +132,9 @@ public record Reparent(
         /** The operator has asked that no hook run. */
         SKIPS_HOOKS(6),
         /** The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic failover. */
-        UNDER_WAY(7);
+        UNDER_WAY(7),
+        /** It began with a reachable, read-only master, and was not counted towards the limit. If that master dies, another failover replaces it. */
+        REPROMOTION(8);
 
         private final int wireId;
 
@@ -207,6 +209,11 @@ public record Reparent(
 
     public boolean has(Fact fact) {
         return progress.facts.contains(fact);
+    }
+
+    /** Whether a hook can still block it, so that it begins without blanking the keys. */
+    public boolean needsHook() {
+        return has(Fact.NEEDS_PRE_FAILOVER) || (has(Fact.NEEDS_FENCE) && !has(Fact.SKIPS_FENCE));
     }
 
     public Reparent with(Fact fact) {

@@ -488,7 +488,9 @@ public final class StateMachine {
                     case SWITCHOVER, FORCED_SWITCHOVER -> !known.get().isDemoting();
                     case MANUAL_FAILOVER, FORCED_FAILOVER -> true;
                     case AUTOMATIC_FAILOVER -> known.get().policy().isAutomatic()
-                            && !known.get().isDemoting()
+                            && (!known.get().isDemoting()
+                                    || (command.limit() != null
+                                            && reparentOf(known.get()).has(Fact.REPROMOTION)))
                             && now.pausedUntil(known.get()) <= command.decidedAt()
                             && !isRestricted(known.get(), reparent, false, command.decidedAt());
                 };
@@ -508,7 +510,7 @@ public final class StateMachine {
                 index,
                 by);
         now.clusters().put(cluster);
-        return reparent.isFailover() && !reparent.has(Fact.NEEDS_PRE_FAILOVER)
+        return reparent.isFailover() && !reparentOf(cluster).needsHook()
                 ? blank(now, index, cluster, command.decidedAt())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
@@ -543,11 +545,10 @@ public final class StateMachine {
         // the semi-sync set can have changed since the proposer read it
         Reparent current = cluster.policy().isLossless() ? reparent.with(cluster.semiSync()) : reparent;
         Reparent begun = current.begun(index, by, cluster.reparentOrNull(), cluster.unfinishedMasters());
-        boolean awaitsVeto = begun.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
-                && begun.has(Fact.NEEDS_PRE_FAILOVER)
-                && !cluster.isChangingMaster();
-        return awaitsVeto
-                ? cluster.withRoles(cluster.roles()).withReparent(begun)
+        boolean awaitsHook =
+                begun.kind() == Reparent.Kind.AUTOMATIC_FAILOVER && begun.needsHook() && !cluster.isChangingMaster();
+        return awaitsHook
+                ? cluster.withRoles(cluster.roles()).withReparent(begun) // only increments the version
                 : withThreadsToRestart(cluster, begun).withReparent(begun.with(Fact.UNDER_WAY));
     }
 

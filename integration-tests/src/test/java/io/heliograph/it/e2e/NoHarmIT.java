@@ -120,7 +120,8 @@ class NoHarmIT {
         report(product + ": undone without the node that fenced", begin);
         assertThat(topology("orders").at("/lastOperation/reason").asText()).contains("without a quorum");
 
-        heliograph("cluster configure orders --no-self-fencing");
+        group.healAll();
+        alone.start();
         eventually(() ->
                 assertThat(servers.query(1, "select @@global." + variable)).isEqualTo("do 1"));
         servers.run(1, "set global read_only = 1");

@@ -208,7 +208,7 @@ final class ClusterController {
                     .observeProbe(
                             cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
             refreshPrivileges(cluster, server, result.value());
-            if (cluster.needsReconciling()) {
+            if (needsReconciling(cluster)) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
                     testReplicationLogin(cluster);
@@ -252,7 +252,7 @@ final class ClusterController {
                 .filter(each -> !each.roles().isProtected())
                 .ifPresent(each -> tenure(each).evidence.forgetLostSemiSync());
         RegisteredCluster cluster = cluster()
-                .filter(each -> context.isLeader() && each.needsReconciling() && !localFence.isDue())
+                .filter(each -> context.isLeader() && needsReconciling(each) && !localFence.isDue())
                 .orElse(null);
         Guard before = guard;
         guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
@@ -281,7 +281,8 @@ final class ClusterController {
                 || dueFailover(cluster, view).isPresent()
                 || reconciler.isDue(cluster, view)) {
             // the first lease must not wait for a replica that has gone silent together with a node
-            boolean awaitsOnlyMaster = reconciler.renewsLease(cluster)
+            boolean awaitsOnlyMaster = SelfFence.appliesTo(cluster)
+                    && context.isAnyNodeCutOff()
                     && view.get(cluster.master().address()).writable()
                     && !cluster.isReparenting();
             loop.start(view.servers().keySet().stream()
@@ -515,8 +516,10 @@ final class ClusterController {
         boolean isReachable = probe.isReachable();
         boolean isDead = isFresh(current.lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view);
         boolean isReadOnly = !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
-        if (!cluster.policy().isAutomatic() || cluster.isDemoting() || !(isReachable ? isReadOnly : isDead)) {
+        if (!cluster.policy().isAutomatic() || !(isReachable ? isReadOnly : isDead)) {
             return Optional.empty();
+        } else if (cluster.isDemoting()) {
+            return isReachable ? Optional.empty() : insteadOfRepromotion(state, cluster);
         }
         Assessment assessment = assess(state, cluster, view);
         if (isReachable) {
@@ -536,7 +539,8 @@ final class ClusterController {
                                     SelfFence.hasFenced(probe)
                                             ? "a node without a quorum had demoted the master"
                                             : "the master restarted read-only")
-                            .with(outage))
+                            .with(outage)
+                            .with(Fact.REPROMOTION))
                     : Optional.empty();
         }
         if (!(assessment.readiness() instanceof Readiness.Ready)) {
@@ -549,6 +553,20 @@ final class ClusterController {
                         loss.positions().isEmpty()
                                 ? List.of()
                                 : List.of(Execution.writesStopped(context.now(), master, loss))));
+    }
+
+    /** For a master that has died while it was being made writable. The baseline stays, because the receivers may be stopped by now. */
+    private Optional<Reparent> insteadOfRepromotion(ReplicatedState state, RegisteredCluster cluster) {
+        return Optional.ofNullable(cluster.reparentOrNull())
+                .filter(running -> running.has(Fact.REPROMOTION)
+                        && !context.isHeldByLimit(cluster)
+                        && state.pausedUntil(cluster) <= context.now().millis())
+                .map(running -> Reparent.of(
+                        running.kind(),
+                        running.from(),
+                        running.from(),
+                        running.baseline(),
+                        "automatic failover: the master failed again"));
     }
 
     /** A master that hangs, or is cut off, has been silent for seconds when its replicas time out. These count towards the delay. */
@@ -851,6 +869,12 @@ final class ClusterController {
                                                 : AWAIT_REPAIR_INTERVAL);
                     });
                 });
+    }
+
+    /** A lease outlasts automatic failover, because the node that is cut off does not learn that it was turned off. */
+    private boolean needsReconciling(RegisteredCluster cluster) {
+        ServerStatus master = tenure(cluster).lastWritable;
+        return cluster.needsReconciling() || (master != null && master.sign() instanceof Sign.Lease);
     }
 
     private boolean isFresh(@Nullable Sample<?> sample, Duration limit) {

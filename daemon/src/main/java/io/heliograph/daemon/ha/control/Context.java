@@ -140,6 +140,11 @@ final class Context {
         return contactWithLeader;
     }
 
+    /** See {@link NodeContact#isAnyNodeCutOff}. */
+    boolean isAnyNodeCutOff() {
+        return contact != null && contact.isAnyNodeCutOff();
+    }
+
     boolean isAnyNodeOverloaded() {
         return contact != null && contact.round().value().stream().anyMatch(Report::isOverloaded);
     }

@@ -142,7 +142,7 @@ final class Execution {
             } else if (action instanceof Action.Enter enter) {
                 enter(reparent, enter);
                 return;
-            } else if (action instanceof Action.GetUnderWay) {
+            } else if (action instanceof Action.MarkUnderWay) {
                 Reparent.Progress underWay = progress(reparent).with(Reparent.Progress.of(Fact.UNDER_WAY));
                 loop.await(
                         new Call.Commit(

@@ -91,7 +91,7 @@ final class LocalFence {
         if (cluster == null) {
             return "a node does not know of the failover yet";
         }
-        if (!acceptsWrites(cluster)) {
+        if (!acceptsWrites(cluster) && !isUnverified()) {
             return "";
         }
         withLock(cluster, read -> stopWrites(cluster, read.value(), "the leader cannot reach it"));
@@ -138,12 +138,12 @@ final class LocalFence {
                         || probe.server().sign() instanceof Sign.Lease);
         isDue = replica != null && !isOverridden && acceptsWrites(cluster);
         if (replica != null && isDue) {
-            withLock(cluster, read -> selfFence(cluster, read, replica));
+            withLock(cluster, read -> signAndFence(cluster, read, replica));
         }
     }
 
     /** The fence does not depend on its sign: without that, only the operator can undo it. */
-    private void selfFence(RegisteredCluster cluster, Sample<ServerStatus> master, HostPort replica) {
+    private void signAndFence(RegisteredCluster cluster, Sample<ServerStatus> master, HostPort replica) {
         if (!isDue || selfFence == null || selfFence.observeSign(master.value(), master.sent(), context.moment())) {
             finish();
             return;
@@ -188,10 +188,15 @@ final class LocalFence {
                     failure.value(),
                     Commands.makeReadOnly(cluster.master().address())));
         }
-        boolean hasJustFailed = failure != null && context.isWithin(MAX_PROBE_AGE, failure.received());
+
         return Optional.ofNullable(unconfirmed)
-                .filter(replica -> master.isReachable() && !acceptsWrites(cluster) && !isBusy && !hasJustFailed)
+                .filter(replica -> master.isReachable() && !acceptsWrites(cluster) && !isUnverified())
                 .map(replica -> Diagnosis.selfFenced(cluster, replica));
+    }
+
+    /** Whether a fence is running, or has just failed. The probes need a moment to see writes despite {@code read_only}. */
+    private boolean isUnverified() {
+        return isBusy || (failure != null && context.isWithin(MAX_PROBE_AGE, failure.received()));
     }
 
     private ProbeResult masterOf(RegisteredCluster cluster) {

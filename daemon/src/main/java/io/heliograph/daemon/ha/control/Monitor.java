@@ -370,7 +370,8 @@ final class Monitor {
         boolean isMasterDead = false;
         if (cluster.isDemoting()) {
             isMasterDead = view != null
-                    && Membership.isMasterDead(cluster.master().address(), Membership.knownFromLog(cluster), view);
+                    && Membership.isMasterDead(cluster.master().address(), Membership.knownFromLog(cluster), view)
+                    && new Witnesses(cluster, view).confirmDeath();
         } else if (view == null) {
             progress.masterDead.observe(round, false);
             // the report of a busy node can be late once

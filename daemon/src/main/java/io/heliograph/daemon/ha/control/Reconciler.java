@@ -9,12 +9,10 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.RoleMemory;
 import io.heliograph.daemon.ha.rules.Roles;
-import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -95,14 +93,8 @@ final class Reconciler {
         return roles(cluster, reads.value(), probes);
     }
 
-    /** Whether a node that is cut off would self-fence without a sign from the leader. */
-    boolean renewsLease(RegisteredCluster cluster) {
-        NodeContact contact = context.contact();
-        return SelfFence.appliesTo(cluster) && contact != null && contact.isAnyNodeCutOff();
-    }
-
     private Roles roles(RegisteredCluster cluster, ClusterView view, ClusterView probes) {
-        memory.setRenewsLease(renewsLease(cluster));
+        memory.setAnyNodeCutOff(context.isAnyNodeCutOff());
         return new Roles(cluster, view, probes, memory, context.state().pausedUntil(cluster), context.now());
     }
 

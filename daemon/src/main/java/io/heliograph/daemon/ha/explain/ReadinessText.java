@@ -117,6 +117,11 @@ public final class ReadinessText {
                 + " sends ACKs, but cannot pass transactions on: the failover is blocked if only it has the last one";
     }
 
+    public static String acksWhileLagging(HostPort replica) {
+        return replica
+                + " sends ACKs, but lags: if only it has the last transaction, the failover continues once it has caught up";
+    }
+
     public static String stillSemiSyncReplica(HostPort replica) {
         return replica + " is still a semi-sync replica: do not stop it until this warning has gone";
     }

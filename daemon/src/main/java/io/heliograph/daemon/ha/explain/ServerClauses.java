@@ -50,6 +50,9 @@ public final class ServerClauses {
     public static final String MARKER_NOT_APPLIED = "has not applied the newest transactions";
     public static final String APPLYING_LAST_TRANSACTIONS = "is applying the last transactions";
 
+    public static final String LOST_DURING_REPROMOTION =
+            "has stopped responding while it was being made writable. If it is dead, a failover follows, unless a pause or the group's limit holds that";
+
     private ServerClauses() {}
 
     /** Joins several clauses about the same server. */

@@ -89,8 +89,8 @@ public final class TimelineText {
 
     /** @param notReceived the period that the candidate may lack; null if it is unknown */
     public static String lostWithoutFence(@Nullable String notReceived, boolean isSelfFencing) {
-        return notFenced(isSelfFencing) + "; so may be those of "
-                + (notReceived == null ? "an unknown period" : "the " + notReceived) + " before it was last seen";
+        return notFenced(isSelfFencing) + "; the new master may also lack "
+                + (notReceived == null ? "an unknown period" : notReceived) + " of writes from before it was last seen";
     }
 
     static String notFenced(boolean isSelfFencing) {

@@ -58,7 +58,7 @@ public sealed interface Action {
     record RunHook(Hook hook, @Nullable HostPort newMaster) implements Action {}
 
     /** Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first. */
-    record GetUnderWay() implements Action {}
+    record MarkUnderWay() implements Action {}
 
     /** Empties the keys, which a failover postpones while a hook may veto it. */
     record BlankKeys() implements Action {}

@@ -106,7 +106,9 @@ public record Assessment(
                 best,
                 ranking.reason(best, listed),
                 listed,
-                fencing.worstCaseLossMillis(cluster, view, isMasterAlive() ? 0 : loss().deathMillis()),
+                isHeldByLimit
+                        ? null
+                        : fencing.worstCaseLossMillis(cluster, view, isMasterAlive() ? 0 : loss().deathMillis()),
                 warnings);
     }
 
@@ -393,7 +395,7 @@ public record Assessment(
                 && !isolation.lastKnown().nodes().isEmpty();
     }
 
-    /** Whether the master will be fenced, or has failed as seen from its own data centre, too. */
+    /** Whether the master is known to stop, or a node beside it has lost it or has vanished, too. The failure of a data centre must not block. */
     private boolean canDoWithoutVanishedReplicas() {
         // without declared data centres, a node that has vanished together with the master is taken to be beside it
         return fencing.hasHook() || isolation.isRefusing() || hasLocalNode() || isolation.hasNodeVanished();
@@ -483,6 +485,8 @@ public record Assessment(
             if (at(server).isReachable()
                     && (!candidates.canBeForced(server) || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
                 warnings.add(ReadinessText.acksWithoutPassingOn(server));
+            } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS && !safe.contains(server)) {
+                warnings.add(ReadinessText.acksWhileLagging(server));
             }
             if (cluster.isInMaintenance(server, millis)) {
                 warnings.add(

@@ -70,6 +70,9 @@ public final class Attempt {
 
     int clientChecks;
 
+    /** Whether the master has accepted or refused a lease since it became read-only. */
+    boolean hasTriedLease;
+
     private final long id;
     private final Hooks hooks;
     private final Map<HostPort, String> errors = new HashMap<>();
@@ -121,6 +124,11 @@ public final class Attempt {
     public void completed(Action.Run run, Outcome<?> outcome) {
         Operation<?> operation = run.operation();
         Object value = outcome.value();
+        if (operation instanceof Operation.SetSign) {
+            hasTriedLease = value != null || outcome.state() == Outcome.State.ERROR;
+        } else if (operation instanceof Operation.Demote) {
+            hasTriedLease = false;
+        }
         if (value == null) {
             errors.put(run.server(), outcome.message());
             if (operation instanceof Operation.Demote && outcome.state() == Outcome.State.ERROR) {

@@ -435,8 +435,8 @@ public final class Candidates {
         }
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
-        settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
         errantFault(server).ifPresent(faults::add);
+        settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
         // on a faulty replica, these are mostly consequences
         if (masterProbe.writable() && faults.isEmpty()) {
             lagFault(status).or(() -> suspectedErrantFault(server)).ifPresent(faults::add);

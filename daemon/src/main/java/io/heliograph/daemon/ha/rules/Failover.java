@@ -80,13 +80,15 @@ final class Failover {
     List<Action> next() {
         return Round.firstOf(
                 this::checkForRival,
+                this::awaitMasterOfRepromotion,
                 // a master that is back may stay, and then no hook runs
-                () -> members.contains(master) ? getUnderWay() : giveMasterUp(),
+                () -> members.contains(master) ? markUnderWay() : runHooks(!mayBeFencedByLeader()),
                 this::fenceReachableMaster,
                 this::stopReceivers,
                 this::keepReturnedMaster,
                 this::checkMayReplaceMaster,
-                this::giveMasterUp,
+                // by now, a reachable master has had its chance to stay, or to become read-only
+                () -> runHooks(!new LossReport(round).isSeenReadOnly()),
                 this::confirmNoWriteIsElsewhere,
                 this::catchUpFromDonor,
                 this::drainCandidate,
@@ -106,21 +108,51 @@ final class Failover {
                         .toList();
     }
 
-    private List<Action> giveMasterUp() {
+    private List<Action> awaitMasterOfRepromotion() {
+        return reparent.has(Reparent.Fact.REPROMOTION) && !round.isReachable(master)
+                ? Round.await(master, ServerClauses.LOST_DURING_REPROMOTION, forceAnyReplica())
+                : List.of();
+    }
+
+    /** The replicas of such a master receive its last transactions first. */
+    private boolean mayBeFencedByLeader() {
+        return (round.isReachable(master) || reparent.baseline().witnesses().contains(master))
+                && round.attempt().errorOf(master).isEmpty();
+    }
+
+    /** The hooks that precede the replacement of the master. If one fails, the keys stay. */
+    private List<Action> runHooks(boolean needsFence) {
         Hooks hooks = round.attempt().hooks();
         HostPort provisional = !reparent.to().equals(master)
                 ? reparent.to()
                 : chosen != null ? chosen : ranking.best(candidates).orElse(null);
-        boolean isBackReadOnly = members.contains(master) && !round.at(master).writable();
+        List<Action> preFailover = ifStillDue(hooks.preFailover(round, provisional));
+        if (!preFailover.isEmpty()) {
+            return preFailover;
+        }
+        List<Action> fence = needsFence ? hooks.fence(round, provisional) : List.of();
         return Round.firstOf(
-                () -> ifStillDue(hooks.preFailover(round, provisional)),
-                () -> ifStillDue(getUnderWay()),
-                () -> round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys()),
-                () -> isBackReadOnly ? List.of() : ifStillDue(hooks.fence(round, provisional)));
+                () -> fence.isEmpty() || !isAutomatic() ? List.of() : ifStillDue(checkPromotionIsPossible()),
+                () -> ifStillDue(markUnderWay()),
+                () -> ifStillDue(fence),
+                () -> round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys()));
     }
 
-    private List<Action> getUnderWay() {
-        return reparent.has(Reparent.Fact.UNDER_WAY) ? List.of() : List.of(new Action.GetUnderWay());
+    /** The fence hook must not stop a master that nothing can replace. */
+    private List<Action> checkPromotionIsPossible() {
+        List<HostPort> missing = semiSyncReplicas().stream()
+                .filter(server -> !round.isReachable(server))
+                .toList();
+        if (missing.size() >= Math.max(1, reparent.semiSync().requiredAcks())) {
+            return await(missing.get(0), ServerClauses.MAY_HAVE_MORE);
+        }
+        boolean isPossible = !candidates.isEmpty()
+                && (chosen != null || completeDonors().findAny().isPresent());
+        return isPossible ? List.of() : catchUpFromDonor();
+    }
+
+    private List<Action> markUnderWay() {
+        return reparent.has(Reparent.Fact.UNDER_WAY) ? List.of() : List.of(new Action.MarkUnderWay());
     }
 
     /** A hook can outlast the reasons for an automatic failover. */
@@ -140,7 +172,9 @@ final class Failover {
             return List.of();
         }
         if (!round.isReachable(master)) {
-            return hasTimedOut || !reparent.baseline().witnesses().contains(master)
+            return hasTimedOut
+                            || isFencedByHook()
+                            || !reparent.baseline().witnesses().contains(master)
                     ? List.of()
                     : await(master, ServerClauses.MAY_STILL_BE_WRITABLE);
         }
@@ -342,12 +376,7 @@ final class Failover {
     private List<Action> awaitSelfFencing() {
         Attempt attempt = round.attempt();
         boolean isOver = attempt.receiversStopped.heldFor(Isolation.PROMOTION_DELAY) || attempt.refusingSince != null;
-        return isOver
-                        || !SelfFence.appliesTo(cluster)
-                        || round.isReachable(master)
-                        || attempt.hooks()
-                                .fencedAt(reparent, round.now().monotonic())
-                                .isPresent()
+        return isOver || !SelfFence.appliesTo(cluster) || round.isReachable(master) || isFencedByHook()
                 ? List.of()
                 : Round.await(master, ServerClauses.AWAITING_SELF_FENCE, "");
     }
@@ -523,6 +552,13 @@ final class Failover {
         return reparent.semiSync().servers().stream()
                 .filter(server -> !server.equals(master))
                 .toList();
+    }
+
+    private boolean isFencedByHook() {
+        return round.attempt()
+                .hooks()
+                .fencedAt(reparent, round.now().monotonic())
+                .isPresent();
     }
 
     private boolean isAutomatic() {

@@ -133,7 +133,7 @@ public final class Hooks {
         String alias = round.cluster().alias();
 
         Result result = results.get(run.hook());
-        if (result != null && (result.failure.isEmpty() || mayFail(run.hook(), reparent))) {
+        if (result != null && (result.failure.isEmpty() || ignoresFailureOf(run.hook(), reparent))) {
             return List.of();
         }
         round.attempt().stopClock(round.now().monotonic());
@@ -165,7 +165,7 @@ public final class Hooks {
     }
 
     /** A lossless failover does not need the fence hook, which is likely to fail when the old master's data centre has died. */
-    private static boolean mayFail(Hook hook, Reparent reparent) {
+    private static boolean ignoresFailureOf(Hook hook, Reparent reparent) {
         return switch (reparent.kind()) {
             case FORCED_FAILOVER -> true;
             case FORCED_SWITCHOVER -> hook == Hook.PRE_FAILOVER;

@@ -86,7 +86,8 @@ final class LossReport {
                 .max(Comparator.comparingLong(Fence::ageMillis));
     }
 
-    private boolean isSeenReadOnly() {
+    /** Whether the leader has read the old master, and no client writes there. */
+    boolean isSeenReadOnly() {
         return round.isReachable(master)
                 && !round.at(master).writable()
                 && !round.attempt().hasPrivilegedUsers

@@ -46,7 +46,7 @@ final class Promotion {
                         this::finishPromotion,
                         this::checkForRival,
                         this::fenceOldMaster,
-                        this::replaceSelfFencedSign,
+                        this::leaveLease,
                         this::promoteMaster)
                 : complete(reconciling.stream().allMatch(Action.AwaitLeaseRenewal.class::isInstance)
                         && round.at(master).writable()
@@ -86,9 +86,9 @@ final class Promotion {
                         .toList();
     }
 
-    /** Without a lease, the node that has fenced the master would take the promotion for the operator's, and never fence it again. */
-    private List<Action> replaceSelfFencedSign() {
-        return SelfFence.hasFenced(round.at(master)) && attempt.errorOf(master).isEmpty()
+    /** Without a lease, a node that is cut off would take the promotion for the operator's, and no longer fence the master. */
+    private List<Action> leaveLease() {
+        return (SelfFence.hasFenced(round.at(master)) || round.roles().needsLease()) && !attempt.hasTriedLease
                 ? round.roles().renewLease()
                 : List.of();
     }

@@ -74,7 +74,7 @@ public final class RoleMemory {
     private final PurgedGtids purged = new PurgedGtids();
 
     private Work work = new Work();
-    private boolean renewsLease;
+    private boolean isAnyNodeCutOff;
 
     /** The replicas that had enabled scheduled events when those were last read. */
     private final Set<HostPort> runningEvents = new HashSet<>();
@@ -97,9 +97,8 @@ public final class RoleMemory {
 
     // ---- inputs
 
-    /** True for a cluster with self-fencing, while a node is cut off. */
-    public void setRenewsLease(boolean renews) {
-        renewsLease = renews;
+    public void setAnyNodeCutOff(boolean isCutOff) {
+        isAnyNodeCutOff = isCutOff;
     }
 
     /** Call when the term, the master or the reparent has changed. */
@@ -242,8 +241,8 @@ public final class RoleMemory {
 
     // ---- the master
 
-    boolean renewsLease() {
-        return renewsLease;
+    boolean isAnyNodeCutOff() {
+        return isAnyNodeCutOff;
     }
 
     boolean hasLackedAcksFor(Duration duration) {

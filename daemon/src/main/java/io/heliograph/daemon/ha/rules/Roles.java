@@ -354,14 +354,20 @@ public final class Roles {
     }
 
     /** Keeps a node that is cut off from self-fencing. That node may not know of a pause or maintenance, so neither matters. */
-    private List<Action> maintainSign() {
+    List<Action> maintainSign() {
         ServerStatus status = at(master).server();
-        if (!memory.renewsLease()) {
+        if (!needsLease()) {
             return removeSign(master);
         }
         boolean isFresh = status.sign() instanceof Sign.Lease lease
                 && Math.abs(status.clockMillis() - lease.readAt()) < LEASE_INTERVAL.toMillis();
         return isFresh ? List.of(new Action.AwaitLeaseRenewal()) : renewLease();
+    }
+
+    /** A lease that has begun goes on after self-fencing is turned off, until that node is back and knows. */
+    boolean needsLease() {
+        return memory.isAnyNodeCutOff()
+                && (SelfFence.appliesTo(cluster) || at(master).server().sign() instanceof Sign.Lease);
     }
 
     List<Action> renewLease() {

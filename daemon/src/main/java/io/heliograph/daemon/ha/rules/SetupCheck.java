@@ -79,10 +79,9 @@ public final class SetupCheck {
     /** Whether a server is being added to a cluster with automatic failover in order to be rejoined, which it can be only once it is listed. */
     public static boolean awaitsRejoin(RegisteredCluster cluster, ClusterSettings next, ProbeResult server) {
         return isAccepted(cluster, next, cluster.master().address())
-                && server.isReachable()
                 && !server.writable()
                 && server.source() == null
-                && server.server().isPromotable();
+                && Candidates.hasUsableRelayLog(server);
     }
 
     private void chooseAckReplicas() {

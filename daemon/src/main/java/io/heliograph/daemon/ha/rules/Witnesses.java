@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -26,12 +27,16 @@ public final class Witnesses {
     }
 
     /**
-     * Whether a replica is seen to have lost the master. One that had lost it long before counts only if no other replica has vanished. A master
-     * that is being promoted has no replicas yet, and one whose address another server has taken needs no witness.
+     * Whether a replica is seen to have lost the master. One that had lost it long before counts only if no other replica has vanished. A reparent that
+     * is under way has no witnesses left, and a master whose address another server has taken needs no witness.
      */
     public boolean confirmDeath() {
-        return master.isReachable()
-                || cluster.isChangingMaster()
+        Reparent reparent = cluster.reparentOrNull();
+        boolean hasStoppedReceivers =
+                reparent != null && cluster.isChangingMaster() && reparent.has(Reparent.Fact.UNDER_WAY);
+        boolean isOtherServer = master.isReachable();
+        return isOtherServer
+                || hasStoppedReceivers
                 || view.results()
                         .filter(this::hasLostMaster)
                         .anyMatch(replica -> wasReceiving(replica)
@@ -39,10 +44,13 @@ public final class Witnesses {
                                         && vanished().isEmpty()));
     }
 
-    /** As {@link #confirmDeath}, unless the master may be at work behind a partition, with replicas that would block a failover. */
+    /** As {@link #confirmDeath}, unless the master may be at work behind a partition, with replicas that would block a failover. The keys of a silent master that
+     * may be replaced with a loss are left to its failover, which the group's limit counts.
+     */
     public boolean allowBlanking() {
         List<HostPort> vanished = master.state() == ProbeResult.State.UNREACHABLE ? vanished() : List.of();
         return confirmDeath()
+                && !(cluster.policy().isAsynchronous() && master.state() == ProbeResult.State.UNREACHABLE)
                 && vanished.size() < view.reachable().size()
                 && vanished.stream().noneMatch(cluster.roles().members()::contains);
     }
@@ -56,15 +64,18 @@ public final class Witnesses {
                                 source -> source.isStarted() || !source.error().isEmpty());
     }
 
-    /** The replicas that have gone silent together with the master. */
+    /** The replicas that have gone silent together with the master, or may still send it ACKs. */
     private List<HostPort> vanished() {
         return view.servers().keySet().stream()
-                .filter(server ->
-                        !server.equals(published) && !view.isReachable(server) && wasReceiving(view.get(server)))
+                .filter(server -> !server.equals(published)
+                        && !view.isReachable(server)
+                        && (wasReceiving(view.get(server))
+                                || (cluster.roles().members().contains(server)
+                                        && view.get(server).state() != ProbeResult.State.REFUSING)))
                 .toList();
     }
 
-    /** Whether it replicated until the master was last seen. True if the nodes have started since. */
+    /** Whether it replicated until the master was last seen. True if no node has seen the master since its own start. */
     private boolean wasReceiving(ProbeResult replica) {
         return replica.history().receivedMillis() <= master.history().aliveMillis() + ClusterView.FRESH.toMillis();
     }

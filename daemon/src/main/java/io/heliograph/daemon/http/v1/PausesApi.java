@@ -90,7 +90,9 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     }
 
     private CompletableFuture<ApiResponse> release(ApiRequest request) {
-        Json.body(request.body(), List.of());
+        if (!request.body().isBlank()) {
+            Json.body(request.body(), List.of());
+        }
         List<String> held = json.topology().statuses().entrySet().stream()
                 .filter(each -> each.getValue().awaitsFailoverLimit())
                 .map(Map.Entry::getKey)

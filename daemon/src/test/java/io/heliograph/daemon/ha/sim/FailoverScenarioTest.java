@@ -849,7 +849,7 @@ class FailoverScenarioTest extends Scenario {
 
     @Test
     void when_the_keys_of_the_new_master_were_blank_for_a_while_then_the_old_master_is_still_fenced() {
-        Setup setup = Setup.asynchronous(MYSQL, 3);
+        Setup setup = Setup.semiSync(MYSQL, 3);
         setup.blankAfter = Duration.ofSeconds(3);
         start(setup);
         db1.freeze();

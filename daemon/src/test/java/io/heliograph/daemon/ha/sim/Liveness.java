@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * <h2>Exemptions, each only while the product shows its warning</h2>
  *
  * <ol>
- *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that the only candidates
+ *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that it or the only candidates
  *       must first catch up.
  *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
  *       need only be writable.

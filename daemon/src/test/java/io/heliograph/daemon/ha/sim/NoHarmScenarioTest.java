@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.FailoverLimit;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Condition;
@@ -157,6 +158,53 @@ class NoHarmScenarioTest extends Scenario {
         sim.expect("it is replaced", 5_000, () -> sim.master() != second);
         assertThat(sim.hooks.runs).hasSize(1);
         assertThat(steps(Step.Type.HOOK)).contains("fence skipped");
+    }
+
+    @Test
+    void when_the_limit_is_reached_and_a_master_dies_while_it_is_made_writable_then_its_failover_waits_too() {
+        SimServer second = useUpTheLimit(Setup.asynchronous(MYSQL, 4));
+        second.restart(true);
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        second.kill();
+
+        sim.expectAlways("it is not replaced", 60_000, () -> sim.master() == second);
+        sim.expect("it is replaced", 60_000, () -> sim.master() != second);
+    }
+
+    @Test
+    void when_a_lossy_failover_has_not_started_then_the_keys_of_a_silent_master_stay() {
+        startWithBlanking(Setup.asynchronous(MYSQL, 3).timing(60_000, 0));
+
+        isolateMasterWithApplication();
+
+        expectUnharmed(db1);
+    }
+
+    @Test
+    void when_the_replicas_vanish_during_pre_failover_then_the_master_is_not_powered_off() {
+        start(Setup.asynchronous(MYSQL, 3)
+                .hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW)
+                .hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
+        isolateMasterWithApplication();
+        expectPhase(Reparent.Phase.DEMOTING);
+        sim.run(1_000);
+
+        sim.network.cut(NODES, List.of(Network.host(db2), Network.host(last)));
+
+        expectUnharmed(db1);
+    }
+
+    @Test
+    void when_a_pause_comes_before_the_next_leader_starts_the_fence_hook_then_that_never_runs() {
+        start(Setup.asynchronous(MYSQL, 3).hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
+        isolateMasterWithApplication();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        sim.log.elect(sim.nodes.get(1));
+        sim.operator.pause(null, HOUR);
+
+        expectUnharmed(db1);
     }
 
     // ---- a slow step

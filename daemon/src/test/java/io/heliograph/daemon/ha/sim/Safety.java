@@ -557,7 +557,8 @@ final class Safety {
             sim.check(
                     sim.setup.requiredAcks > 0
                             || (bound == null
-                                    ? Liveness.warns(ready, "not fenced")
+                                    ? (Liveness.warns(ready, "not fenced")
+                                            || Liveness.warns(ready, "would wait for the group's limit"))
                                     : bound > 0 && sim.setup.hasFencingHook()),
                     "S2: readiness promises a bound without a fence, or does not warn: " + ready);
         }

@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -648,5 +650,59 @@ class SelfFencingScenarioTest extends Scenario {
 
         assertThat(local.status().message()).contains("READ ONLY ADMIN");
         assertThat(db1.clientGeneration()).isGreaterThan(disconnections + 10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_self_fencing_or_automatic_failover_is_turned_off_then_the_lease_lasts_until_the_node_knows(
+            boolean staysAutomatic) {
+        start(cluster(), 1);
+        Runnable heal = confineLocalNode();
+        expectWritable(5_000);
+
+        sim.operator.configure(
+                each -> each.withPolicy(staysAutomatic ? each.policy().withSelfFencing(false) : FailoverPolicy.NONE));
+
+        expectWritable(20_000);
+        heal.run();
+        sim.expect("the sign is removed", 5_000, () -> db1.sign().equals(Sign.NONE));
+    }
+
+    @Test
+    void when_a_switchover_waits_for_its_hook_then_the_lease_is_renewed() {
+        start(cluster().hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.HANGS), 1);
+        confineLocalNode();
+        expectWritable(5_000);
+
+        heliograph("switchover orders");
+
+        expectWritable(25_000);
+    }
+
+    @Test
+    void when_a_leader_has_made_a_restarted_master_writable_then_a_node_that_is_cut_off_still_fences_it() {
+        start(cluster(), 1);
+        confineLocalNode();
+        sim.run(3_000);
+        sim.operator.pause(null, 3_000);
+        db1.restart(true);
+        sim.expect("db1 is writable", 8_000, db1::isWritable);
+
+        cutMasterFromMajority();
+
+        expectDemotion();
+    }
+
+    @Test
+    void when_only_the_leader_loses_the_master_while_it_undoes_a_fence_then_the_master_is_not_replaced() {
+        selfFenceAndLoseThatNode();
+        startOtherNodes();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        Runnable heal = sim.network.cut(Network.host(sim.leader()), Network.host(db1));
+
+        expectNoPromotion(20_000);
+        heal.run();
+        expectMaster(db1);
     }
 }

@@ -194,4 +194,26 @@ class StatusScenarioTest extends Scenario {
         runShownCommand();
         expectMaster(db1);
     }
+
+    @Test
+    void when_a_delayed_replica_gets_an_errant_transaction_then_it_has_a_condition() {
+        start(Setup.asynchronous(MARIADB, 3).noPromote(3));
+        last.setDelay(HOUR);
+
+        last.writeAsAdmin(transaction -> {});
+        sim.run(10_000);
+
+        assertThat(conditionOf(last).kind()).isEqualTo(Condition.ERRANT_TRANSACTIONS);
+    }
+
+    @Test
+    void when_the_applier_of_a_semi_sync_replica_is_blocked_then_readiness_warns_that_a_failover_can_wait_for_it() {
+        start(Setup.semiSync(MYSQL, 3));
+
+        last.setApplierBlocked(true);
+        sim.run(15_000);
+
+        assertThat(ready().warnings())
+                .anyMatch(warning -> warning.startsWith(last.address() + " sends ACKs, but lags"));
+    }
 }

@@ -77,7 +77,9 @@ class CommandCodecTest {
                         "DECLARE_CLUSTER=46",
                         "SET_ROLE_STATE=47",
                         "REJOIN=48",
-                        "DECLARE_STOPPED=49");
+                        "DECLARE_STOPPED=49",
+                        "RELEASE_FAILOVERS=50",
+                        "RECORD_LOSS=51");
     }
 
     static Stream<String> examples() {

@@ -98,9 +98,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();
-        if (held.isEmpty()) {
-            throw HttpProblem.conflict("no failover waits for the group's limit; see heliograph status");
-        }
+
         return writes.write(
                         request, () -> service.append(new Command.ReleaseFailovers(held, System.currentTimeMillis())))
                 .thenApply(response -> response.withField("released", Json.array(held)));

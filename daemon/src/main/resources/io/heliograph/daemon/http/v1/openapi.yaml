@@ -354,7 +354,7 @@ paths:
   /v1/failover-limit/release:
     post:
       operationId: releaseFailovers
-      summary: Start the automatic failovers that wait for the group's limit; 409 if none does
+      summary: Start the automatic failovers that wait for the group's limit
       x-role: write
       responses: *write
   /v1/clusters/{alias}/promotion:

@@ -216,7 +216,7 @@ class OpenApiTest {
             call(node, "POST", orders + "/rejoin", "{'server':'" + three.address() + "'}", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
-            call(node, "POST", "/v1/failover-limit/release", "", 409);
+            call(node, "POST", "/v1/failover-limit/release", "", 200);
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
             for (String path : List.of(orders + "/maintenance/" + three.address(), orders + "/pause", "/v1/pause")) {

@@ -13,6 +13,7 @@ import io.heliograph.it.e2e.RelayedServers.Product;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.ServerBinaries;
 import io.heliograph.testing.Patience;
+import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -74,6 +75,17 @@ class NoHarmIT {
         expectNoHarm("all nodes are cut off");
         healAll();
 
+        for (int second = 0; second < FAULT.toSeconds(); second += 3) {
+            hideReplicas();
+            group.hang("dc" + (1 + second / 3 % 3));
+            await("a flaky network")
+                    .during(Duration.ofMillis(2_500))
+                    .atMost(SOON)
+                    .failFast(() -> !isWritable(1))
+                    .until(() -> isWritable(1));
+            healAll();
+        }
+
         List<HeliographNode> starved = group.others(group.awaitLeader());
         starved.forEach(HeliographNode::pause);
         servers.run(3, "stop replica");
@@ -129,6 +141,24 @@ class NoHarmIT {
                 .during(FAULT.dividedBy(2))
                 .atMost(SOON)
                 .until(() -> !isWritable(1));
+    }
+
+    @Test
+    void when_a_node_keeps_stalling_then_the_status_says_so_once() throws Exception {
+        start(oneNode(), new RelayedServers(Product.MARIADB), "--no-strict");
+        HeliographNode node = group.awaitLeader();
+
+        for (int stall = 0; stall < 4; stall++) {
+            node.pause();
+            await("the stall").during(Duration.ofSeconds(7)).atMost(SOON).until(() -> isWritable(1));
+            node.resume();
+            topology("orders");
+        }
+
+        eventually(
+                () -> assertThat(node.get("/v1/status").body().path("problems").findValuesAsText("text"))
+                        .containsExactly("dc1/probes are late"));
+        assertThat(node.log()).containsOnlyOnce("Probes are late").doesNotContain("dead-master");
     }
 
     // ---- a firewall that admits only the application
@@ -195,14 +225,7 @@ class NoHarmIT {
     @Test
     void when_hooks_hang_then_a_pause_stops_the_failover_only_before_the_fence_and_skip_hooks_gets_past_that()
             throws Exception {
-        Path hook = Files.writeString(
-                directory.resolve("hook"),
-                """
-           #!/bin/sh
-           touch "$0.$HELIOGRAPH_HOOK"
-           [ -e "$0.$HELIOGRAPH_HOOK.passes" ] || sleep 600
-           """);
-        Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
+        Path hook = hook();
         start(
                 oneNode().hooks(Map.of("pre-failover", hook.toString(), "fence", hook.toString(), "timeout", "600s")),
                 new RelayedServers(Product.MARIADB),
@@ -221,6 +244,68 @@ class NoHarmIT {
 
         heliograph("failover orders --force --skip-hooks --yes");
         assertThat(isWritable(master())).isTrue();
+    }
+
+    @Test
+    void when_a_hook_fences_late_then_the_totals_cover_the_real_loss_and_the_next_lossless_failover_skips_it()
+            throws Exception {
+        start(
+                oneNode().hooks(Map.of("fence", hook().toString())),
+                new RelayedServers(Product.MARIADB),
+                "--max-data-loss 5s --failover-delay 10s");
+        RelayedServers users = new RelayedServers(Product.MARIADB);
+        protect("users", users, 3, "--no-strict");
+        long promisedMillis =
+                topology("orders").at("/readiness/worstCaseLossMillis").asLong();
+
+        servers.network(1).freeze();
+        long cut = System.nanoTime();
+        eventually(() -> assertThat(directory.resolve("hook.fence")).exists());
+        application.awaitWrites(10);
+        long lostMillis = (System.nanoTime() - cut) / 1_000_000;
+        servers.silence(1);
+        Files.createFile(directory.resolve("hook.fence.passes"));
+
+        awaitFailover("orders");
+        String reported =
+                failover().path("dataLoss").asText().replaceAll(".*at most (\\d+) s .* the fence hook succeeded", "$1");
+        System.out.printf(
+                "lost %d ms of writes; timeline: %s s; readiness: %d ms%n", lostMillis, reported, promisedMillis);
+        assertThat(1_000 * Long.parseLong(reported)).isBetween(lostMillis, promisedMillis);
+
+        Files.delete(directory.resolve("hook.fence"));
+        users.kill(1);
+        awaitFailover("users");
+        assertThat(directory.resolve("hook.fence")).doesNotExist();
+    }
+
+    @Test
+    void when_a_mistyped_master_is_published_by_force_then_no_hook_runs_for_it() throws Exception {
+        start(oneNode().hooks(Map.of("fence", hook().toString())), new RelayedServers(Product.MARIADB), "--no-strict");
+        assertThat(group.awaitLeader().publish("orders", "127.0.0.1:1").status())
+                .isEqualTo(409);
+
+        heliograph("publish orders 127.0.0.1:1 --force");
+
+        assertThat(group.awaitLeader()
+                        .post("/v1/clusters/orders/failover", Map.of("force", true))
+                        .body()
+                        .path("blockers")
+                        .findValuesAsText("name"))
+                .containsExactly("unmonitored");
+        assertThat(directory.resolve("hook.fence")).doesNotExist();
+    }
+
+    /** It creates the file {@code hook.NAME}, and succeeds once there is a {@code hook.NAME.passes}. */
+    private Path hook() throws IOException {
+        Path hook = Files.writeString(
+                directory.resolve("hook"),
+                """
+                #!/bin/sh
+                touch "$0.$HELIOGRAPH_HOOK"
+                while [ -e "$0" ] && [ ! -e "$0.$HELIOGRAPH_HOOK.passes" ]; do sleep 0.1; done
+                """);
+        return Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
     }
 
     // ---- a silent name server

@@ -8,6 +8,7 @@ import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -68,14 +69,14 @@ final class DoctorCommand extends ClientCommand {
             names = "--user",
             paramLabel = "NAME",
             description =
-                    "With --sql: allow statements for this database user, whose name does not begin with heliograph; repeatable.")
+                    "With --sql: allow statements for this database user, in any role; not needed for those of init; repeatable.")
     List<String> users = new ArrayList<>();
 
     @Option(
             names = "--account-host",
             paramLabel = "HOST",
             description =
-                    "With --sql: the host or host pattern of the nodes' new accounts; repeatable. Default: each node's address.")
+                    "With --sql: the host or host pattern of the nodes' accounts; repeatable. Default: each node's address.")
     List<String> accountHosts = new ArrayList<>();
 
     @Override
@@ -165,7 +166,8 @@ final class DoctorCommand extends ClientCommand {
 
     /** Prints nothing unless every value is valid, and every password can be read. */
     private int printSql(String address, JsonNode remedy) {
-        SetupScript script = new SetupScript(remedy, alias, users, accountHosts);
+        SetupScript script =
+                new SetupScript(remedy, alias, users, accountHosts, name -> Files.exists(passwordFile(name)));
         List<String> statements = script.statements(this::password);
         statements.forEach(each -> out().println(each + ";"));
         if (!script.accounts().isEmpty()) {
@@ -184,7 +186,7 @@ final class DoctorCommand extends ClientCommand {
         return ExitCodes.DONE;
     }
 
-    private String password(String name) {
+    private Path passwordFile(String name) {
         Path directory = passwords != null
                 ? passwords
                 : console()
@@ -192,7 +194,11 @@ final class DoctorCommand extends ClientCommand {
                         .settingsFile()
                         .map(Path::getParent)
                         .orElseThrow(() -> CliException.usage("--sql needs --passwords, because HOME is not set"));
-        Path file = directory.resolve(name);
+        return directory.resolve(name);
+    }
+
+    private String password(String name) {
+        Path file = passwordFile(name);
         try {
             return SecretFile.open(file).get();
         } catch (IOException e) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -28,8 +29,12 @@ final class SetupScript {
 
     private static final String SINGLE_HOST = "[A-Za-z0-9.:-]+";
 
-    /** Any other user needs the operator's consent: a node could otherwise have the password of root set to one that it knows. */
-    private static final String OWN_USER = "heliograph[A-Za-z0-9_-]*";
+    /**
+     * The users that {@code init} configures, by role. Any other user or role needs the operator's consent: a node could otherwise have the
+     * password of root set to one that it knows, or evade a {@code REQUIRE} clause with a new user.
+     */
+    private static final Map<String, String> DEFAULT_USERS =
+            Map.of("monitor", "heliograph_monitor", "admin", "heliograph_admin", "replication", "heliograph_repl");
 
     private static final String OPTIONS = String.join(
             "|",
@@ -41,14 +46,19 @@ final class SetupScript {
             "(loose_)?rpl_semi_sync_(master|source)_(timeout = [1-9][0-9]{7,18}|wait_point = AFTER_SYNC)",
             "init_rpl_role = SLAVE");
 
-    private static final String PRIVILEGES = String.join(
+    private static final String REPLICATION_PRIVILEGES = "replication slave";
+
+    private static final String MONITOR_PRIVILEGES =
+            "process|replication client|slave monitor|select on performance_schema\\.replication_group_members";
+
+    private static final String ADMIN_PRIVILEGES = String.join(
             "|",
-            "process|reload|event|replication slave|replication client",
-            "(slave|binlog) monitor|(replication slave|replication master|read_only|connection|binlog) admin|set user",
+            MONITOR_PRIVILEGES,
+            "reload|event|binlog monitor",
+            "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
             "select on mysql\\.\\*",
-            "select \\(user, host, repl_slave_priv\\) on mysql\\.user",
-            "select on performance_schema\\.replication_group_members");
+            "select \\(user, host, repl_slave_priv\\) on mysql\\.user");
 
     /**
      * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text, and quotes it in
@@ -87,31 +97,48 @@ final class SetupScript {
      * @param needs one of the {@code servers} of the API's checklist
      * @param users the values of {@code --user}
      * @param hosts the values of {@code --account-host}
+     * @param hasFile whether the password file with the given name exists
      * @throws CliException if a value is invalid, or needs one of these options
      */
-    SetupScript(JsonNode needs, String alias, List<String> users, List<String> hosts) {
+    SetupScript(JsonNode needs, String alias, List<String> users, List<String> hosts, Predicate<String> hasFile) {
         this.needs = needs;
         Set<String> unconfirmed = new LinkedHashSet<>();
         for (JsonNode each : needs.path("accounts")) {
             String user = each.path("user").asText();
             String host = checked("host", each.path("host").asText(), HOST_PATTERN);
-            String file = (each.path("ofCluster").asBoolean() ? alias + "." : "")
-                    + checked("login", each.path("login").asText(), "monitor|admin|replication") + ".password";
-            if (!user.matches(OWN_USER) && !users.contains(user)) {
-                unconfirmed.add("the user " + ServerText.name(user)
+            String login = checked("login", each.path("login").asText(), "monitor|admin|replication");
+            String ownFile = alias + "." + login + ".password";
+            String file = each.path("ofCluster").asBoolean() || hasFile.test(ownFile) ? ownFile : login + ".password";
+            boolean isConfirmed = users.contains(user);
+            if (!isConfirmed && !user.equals(DEFAULT_USERS.get(login))) {
+                unconfirmed.add("the " + login + " user " + ServerText.name(user)
                         + ": if it is the one in the nodes' configuration, name it with --user");
+                continue;
             }
-            if (!host.matches(SINGLE_HOST) && !hosts.contains(host)) {
-                unconfirmed.add("the host pattern " + host
-                        + ": if the nodes' accounts should have it, name it with --account-host");
-            }
+            // only a confirmed user can have several roles, with the password of the first
+            boolean isForNode = !login.equals("replication")
+                    && (!isConfirmed || each.path("forNode").asBoolean());
+            String ofNode = isConfirmed || login.equals("admin") ? ADMIN_PRIVILEGES : MONITOR_PRIVILEGES;
+            String allowed = isForNode ? ofNode : REPLICATION_PRIVILEGES;
             boolean isDenied = each.path("denied").asBoolean();
-            boolean takesOption = isDenied && each.path("forNode").asBoolean() && !hosts.isEmpty();
-            for (String chosen : takesOption ? hosts : List.of(host)) {
+            boolean isConfined = isForNode && !hosts.isEmpty();
+            // an account that works keeps its host: another one, with only the missing privileges, could shadow it
+            if (!hosts.contains(host) && (!host.matches(SINGLE_HOST) || (isConfined && !isDenied))) {
+                unconfirmed.add(
+                        "the host " + host + ": if the nodes' accounts should have it, name it with --account-host");
+            }
+            List<String> names = ApiClient.strings(each.path("privileges"));
+            for (String name : names) {
+                if (!checked("privilege", name, ADMIN_PRIVILEGES + "|" + REPLICATION_PRIVILEGES)
+                        .matches(allowed)) {
+                    unconfirmed.add(
+                            "the " + login + " user " + ServerText.name(user)
+                                    + " with the privileges of another role: if the nodes' configuration gives it both roles, name it with --user");
+                }
+            }
+            for (String chosen : isConfined && isDenied ? hosts : List.of(host)) {
                 Account account = new Account(user, chosen, file);
-                Set<String> privileges = grants.computeIfAbsent(account, unused -> new LinkedHashSet<>());
-                each.path("privileges")
-                        .forEach(name -> privileges.add(checked("privilege", name.asText(), PRIVILEGES)));
+                grants.computeIfAbsent(account, unused -> new LinkedHashSet<>()).addAll(names);
                 if (isDenied) {
                     denied.add(account);
                 }

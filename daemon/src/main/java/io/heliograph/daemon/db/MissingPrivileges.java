@@ -34,7 +34,12 @@ public record MissingPrivileges(List<String> names, String user) {
         return "grant " + String.join(", ", names).toLowerCase(Locale.ROOT) + " on *.* to " + user;
     }
 
+    /** The server has chosen the account's host, so the grant must neither run on another server nor replicate to one. */
+    public String advice() {
+        return "run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant();
+    }
+
     public String message(HostPort server) {
-        return "missing privileges on " + server + ": " + grant();
+        return "missing privileges on " + server + "; " + advice();
     }
 }

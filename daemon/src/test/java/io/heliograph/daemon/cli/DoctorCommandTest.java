@@ -1,14 +1,24 @@
 package io.heliograph.daemon.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.daemon.http.Trio;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -292,6 +302,12 @@ class DoctorCommandTest {
         assertThat(run(SQL)).returns("", Run::out).returns(1, Run::exitCode);
 
         two.denial = "Host '10.0.0.1' is not allowed to connect to this MySQL server";
+        assertThat(run(SQL))
+                .as("would shadow the account that works")
+                .returns("", Run::out)
+                .returns(1, Run::exitCode);
+
+        master.denial = "Access denied for user 'helio'@'10.0.1.6'";
         assertThat(run(SQL).out())
                 .contains("to 'helio'@'10.0.0.1'", "slave monitor")
                 .doesNotContain("system_user");
@@ -339,5 +355,66 @@ class DoctorCommandTest {
 
         assertThat(sql.exitCode()).as(sql.err()).isZero();
         assertThat(sql.out()).contains("'helio'@'127.0.0.1'").doesNotContain("localhost");
+    }
+
+    @Test
+    void when_only_a_replica_denies_the_login_then_the_password_is_not_reset() {
+        add();
+        master.account = "helio@10.0.1.6";
+        two.denial = "Access denied for user 'helio'@'10.0.1.6'";
+
+        Run sql = run(SQL);
+
+        assertThat(sql.out())
+                .contains("create user if not exists 'helio'@'10.0.1.6'")
+                .doesNotContain("alter user");
+        assertThat(sql.err()).contains(two.address() + " denies");
+    }
+
+    @Test
+    void when_a_replica_names_an_interface_of_the_responding_node_then_it_gets_an_account_unless_it_is_loopback()
+            throws IOException {
+        add();
+        master.denial = "Access denied for user 'helio'@'203.0.113.5'";
+        two.denial = "Access denied for user 'helio'@'127.0.0.1'";
+        assertThat(run(SQL).out()).doesNotContain("'helio'@'127.0.0.1'");
+
+        List<String> own = NetworkInterface.networkInterfaces()
+                .flatMap(NetworkInterface::inetAddresses)
+                .filter(each -> each instanceof Inet4Address && !each.isLoopbackAddress())
+                .map(InetAddress::getHostAddress)
+                .toList();
+        assumeFalse(own.isEmpty(), "needs a network interface");
+        two.denial = "Access denied for user 'helio'@'" + own.get(0) + "'";
+        assertThat(run(SQL).out()).contains("to 'helio'@'" + own.get(0) + "'");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"helio, heliograph_admin", "RELOAD, binlog admin"})
+    void when_a_peer_forges_its_user_or_a_privilege_then_no_account_has_it(String honest, String forged)
+            throws IOException {
+        master.denial = "Access denied for user 'helio'@'10.0.1.6'";
+        try (Trio trio = new Trio(Set.of("dc1", "dc3"))) {
+            trio.dc1.masters.add("orders", master.address(), true);
+            trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address()));
+            trio.dc2.log.serve("heliograph-logins", request -> trio.dc2
+                    .log
+                    .send("dc3", "heliograph-logins", request, Patience.seconds(10))
+                    .thenApply(json ->
+                            new String(json, UTF_8).replace(honest, forged).getBytes(UTF_8)));
+
+            JsonNode servers = trio.dc1
+                    .client
+                    .call("POST", "/v1/clusters/orders/doctor", "{}")
+                    .json()
+                    .path("servers");
+
+            assertThat(servers.findValues("accounts").toString())
+                    .contains("10.0.1.6")
+                    .doesNotContain(forged);
+            assertThat(servers.findValues("gaps").toString())
+                    .contains("node dc2")
+                    .doesNotContain("dc3");
+        }
     }
 }

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,12 +27,19 @@ class SetupScriptTest {
     @TempDir
     Path passwords;
 
-    private Run run(String option, String response) throws IOException {
+    private Run run(String option, String response, String... more) throws IOException {
+        Files.writeString(passwords.resolve("monitor.password"), "monitor");
+        Files.writeString(passwords.resolve("replication.password"), "replication");
         Files.writeString(passwords.resolve("admin.password"), "secret");
         Files.writeString(passwords.resolve("payments.admin.password"), "other");
         try (FakeServer node = new FakeServer().respond(200, response)) {
             return option.equals("--sql")
-                    ? Run.at(node, "doctor", "orders", option, "--passwords", passwords.toString())
+                    ? Run.at(
+                            node,
+                            Stream.concat(
+                                            Stream.of("doctor", "orders", option, "--passwords", passwords.toString()),
+                                            Stream.of(more))
+                                    .toArray(String[]::new))
                     : Run.at(node, "doctor", "orders", option);
         }
     }
@@ -42,6 +51,11 @@ class SetupScriptTest {
             textBlock =
                     """
             --sql | heliograph_admin   | root
+            --sql | heliograph_admin   | heliograph_admin2
+            --sql | heliograph_admin   | heliograph_monitor
+            --sql | heliograph_admin   | heliograph_repl
+            --sql | admin              | replication
+            --sql | reload             | replication slave
             --sql | heliograph_admin   | ""
             --sql | heliograph_admin   | heliograph\\nsystem id
             --sql | 10.0.1.5           | %
@@ -82,5 +96,44 @@ class SetupScriptTest {
         assertThat(run("--sql", HONEST.replace("reload", all.toLowerCase(Locale.ROOT)))
                         .out())
                 .containsSubsequence("create user if not exists", "grant " + flavor.probePrivilege());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "heliograph_monitor, monitor, process",
+        "heliograph_monitor, monitor, slave monitor",
+        "heliograph_monitor, monitor, replication client",
+        "heliograph_monitor, monitor, select on performance_schema.replication_group_members",
+        "heliograph_repl, replication, replication slave",
+        "repl, replication, replication slave"
+    })
+    void when_a_privilege_belongs_to_another_role_then_nothing_is_printed(String user, String login, String own)
+            throws IOException {
+        String forged = HONEST.replace("heliograph_admin", user).replace("admin", login);
+
+        assertThat(run("--sql", forged.replace("reload", own), "--user=repl").out())
+                .contains("grant " + own);
+        assertThat(run("--sql", forged, "--user=repl")).returns("", Run::out).returns(1, Run::exitCode);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void when_the_operator_names_the_hosts_then_no_other_gets_admin_privileges(boolean denied, boolean forNode)
+            throws IOException {
+        String forged =
+                HONEST.replace("\"login\"", "\"denied\": %s, \"forNode\": %s, \"login\"".formatted(denied, forNode));
+
+        assertThat(run("--sql", forged, "--account-host=10.0.1.5").out()).contains("10.0.1.5");
+        assertThat(run("--sql", forged, "--account-host=10.0.2.%").out()).doesNotContain("10.0.1.5");
+        assertThat(run("--sql", forged, "--account-host=10.0.2.%", "--user=heliograph_admin")
+                        .out())
+                .doesNotContain("10.0.1.5");
+    }
+
+    @Test
+    void when_the_cluster_has_its_own_password_file_then_the_node_cannot_choose_that_of_the_group() throws IOException {
+        Files.writeString(passwords.resolve("orders.admin.password"), "own");
+
+        assertThat(run("--sql", HONEST).out()).contains("identified by 'own'").doesNotContain("secret");
     }
 }

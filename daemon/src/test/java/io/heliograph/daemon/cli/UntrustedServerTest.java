@@ -84,7 +84,9 @@ class UntrustedServerTest {
 
         Run plan = run("switchover orders --dry-run");
 
-        assertThat(plan.out() + plan.err()).contains("to 'helio'@'10.0.1.5'").doesNotContain("intruder");
+        assertThat(plan.out() + plan.err())
+                .contains("on that server only: set sql_log_bin = 0; grant", "to 'helio'@'10.0.1.5'")
+                .doesNotContain("intruder");
     }
 
     @ParameterizedTest

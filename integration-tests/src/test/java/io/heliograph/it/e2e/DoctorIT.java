@@ -171,6 +171,7 @@ class DoctorIT {
                     Map.of("gaps", List.of(shell)),
                     account("heliograph_admin", "10.0.1.5", "reload on *.* to intruder;" + shell),
                     account("heliograph_admin", "%", "reload"),
+                    account("heliograph_admin2", "203.0.113.66", "reload"),
                     account("root", "localhost", "reload"))) {
                 pipe(doctorSqlFrom(forged), servers.server(1));
 
@@ -182,24 +183,24 @@ class DoctorIT {
 
     /** The node says nothing of the clause, and the user has a further account without one. */
     private void assertRequireIsKept(Client client, Query master) throws Exception {
-        login("heliograph_tls", "admin");
+        login("heliograph_admin", "admin");
         client.run(
                 1,
-                "create user heliograph_tls@'10.0.0.1' identified by 'x', heliograph_tls@'10.0.0.2' identified by 'x'");
+                "create user heliograph_admin@'10.0.0.1' identified by 'x', heliograph_admin@'10.0.0.2' identified by 'x'");
         String clause =
-                "select concat_ws('|', ssl_type, hex(x509_subject), hex(x509_issuer), hex(ssl_cipher)) from mysql.user where user = 'heliograph_tls' and host = ";
-        String[] script = doctorSqlFrom(account("heliograph_tls", "10.0.0.3", "reload"))
+                "select concat_ws('|', ssl_type, hex(x509_subject), hex(x509_issuer), hex(ssl_cipher)) from mysql.user where user = 'heliograph_admin' and host = ";
+        String[] script = doctorSqlFrom(account("heliograph_admin", "10.0.0.3", "reload"))
                 .stdout()
                 .lines()
                 .toArray(String[]::new);
         for (String require : List.of(
                 "ssl", "x509", "issuer '/CN=CA'", "subject '/CN=dc1' and issuer '/CN=CA' and cipher 'AES256-SHA'")) {
-            client.run(1, "alter user heliograph_tls@'10.0.0.2' require " + require);
+            client.run(1, "alter user heliograph_admin@'10.0.0.2' require " + require);
             client.run(1, script);
             assertThat(master.firstValue(clause + "'10.0.0.3'"))
                     .isNotEmpty()
                     .isEqualTo(master.firstValue(clause + "'10.0.0.2'"));
-            client.run(1, "drop user heliograph_tls@'10.0.0.3'");
+            client.run(1, "drop user heliograph_admin@'10.0.0.3'");
         }
     }
 

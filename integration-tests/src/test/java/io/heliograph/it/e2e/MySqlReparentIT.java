@@ -151,7 +151,9 @@ class MySqlReparentIT {
                 assertThat(switchover(group, Map.of("candidate", two.address()))
                                 .body()
                                 .toString())
-                        .contains("missing privileges on " + one.address() + ": grant replication_slave_admin");
+                        .contains(
+                                "missing privileges on " + one.address()
+                                        + "; run heliograph doctor, or on that server only: set sql_log_bin = 0; grant replication_slave_admin");
                 one.run(
                         "create role reparent",
                         "grant replication_slave_admin, system_variables_admin, connection_admin, process, reload, system_user on *.* to reparent",

@@ -70,7 +70,8 @@ abstract class RealOperationContract extends OperationContract {
         String grant = "grant reload on *.* to " + ADMIN;
         revoke(2, "reload");
         try {
-            assertThat(run(2, PROMOTE).message()).endsWith("; run " + grant);
+            assertThat(run(2, PROMOTE).message())
+                    .endsWith("; run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant);
             assertThat(servers.read(2).isWritable()).isFalse();
             assertThat(real().missingPrivileges(2).grant()).isEqualTo(grant);
             assertThat(real().missingPrivileges(2).preventsPromotion()).isTrue();
@@ -94,7 +95,7 @@ abstract class RealOperationContract extends OperationContract {
         try {
             assertThat(run(1, new Operation.Fence()).message())
                     .startsWith("cannot kill")
-                    .endsWith("; run " + grant);
+                    .endsWith("; run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant);
             assertThat(servers.read(1).isWritable()).isFalse();
             assertThat(client.isValid(5)).isTrue();
         } finally {

@@ -196,7 +196,7 @@ final class AdminSession implements AutoCloseable {
         if (missing.isEmpty()) {
             return MissingPrivileges.NONE;
         }
-        // the operator may run the grant on the master, so this server must not choose the user
+        // only the host comes from this server; see MissingPrivileges.advice
         String account = run("select current_user() as me").get(0).getOrDefault("me", "");
         String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
         return new MissingPrivileges(

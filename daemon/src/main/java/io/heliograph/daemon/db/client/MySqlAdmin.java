@@ -102,7 +102,7 @@ public final class MySqlAdmin implements AutoCloseable {
             if (isDenied && missing.isEmpty()) {
                 admin.disconnect(); // a connection keeps the global privileges that it had at its login
             }
-            throw missing.isEmpty() ? e : new ServerError(e.code(), e.getMessage() + "; run " + missing.grant());
+            throw missing.isEmpty() ? e : new ServerError(e.code(), e.getMessage() + "; " + missing.advice());
         }
     }
 

@@ -29,6 +29,8 @@ import io.heliograph.net.HostPort;
 import io.heliograph.raft.ReplicatedLog;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -285,7 +287,8 @@ public final class Doctor {
         /**
          * Adds what a login lacks on any server to the master's accounts, from where it replicates. A replica must not decide who gets
          * access to the master: the privileges are limited to those that the master needs, and the host is the one that the master names,
-         * or the member's address.
+         * or the member's address. A login that works on the master keeps its account and password: a more specific account would shadow
+         * it. The user and the privileges are this node's own, not a peer's, unless this node has no result from the master.
          */
         private void repair(String id, Logins node, User user, HostPort server, LoginCheck login) {
             LoginCheck onMaster =
@@ -293,7 +296,19 @@ public final class Doctor {
             if (login.lacking().isEmpty() || onMaster == null) {
                 return;
             }
-            String host = isAddressOf(id, login.host()) ? login.host() : onMaster.host();
+            Logins trusted = Optional.ofNullable(nodes.get(self))
+                    .filter(own -> login(own, user, master).value() != null)
+                    .orElse(node);
+            LoginCheck expected = login(trusted, user, master).result().orElseThrow();
+            if (!expected.user().equals(onMaster.user()) || !expected.all().containsAll(onMaster.lacking())) {
+                needs(master)
+                        .gaps
+                        .add("node " + id + " reports another user or other privileges than node " + self
+                                + " needs; if that is intended, run this command against " + id);
+                return;
+            }
+            boolean isDenied = !onMaster.denial().isEmpty();
+            String host = isDenied && isAddressOf(id, login.host()) ? login.host() : onMaster.host();
             // one server may name the node by its IP address, and another by its host name
             if (!host.equals(login.host())
                     && resolve(login.host()).noneMatch(resolve(host).toList()::contains)) {
@@ -303,7 +318,13 @@ public final class Doctor {
                                 + ", which the master does not confirm; check that server's accounts");
                 return;
             }
-            if (!onMaster.all().containsAll(login.lacking())) {
+            if (!isDenied && !login.denial().isEmpty()) {
+                needs(master)
+                        .gaps
+                        .add(server + " denies a login of node " + id
+                                + " that the master accepts; if the account exists on that server, check its password");
+            }
+            if (!expected.all().containsAll(login.lacking())) {
                 needs(master)
                         .gaps
                         .add(login.user() + " lacks privileges on " + server + " that it does not need on the master");
@@ -312,7 +333,7 @@ public final class Doctor {
                     .result()
                     .filter(other -> other.denial().isEmpty() && other.host().equals(host))
                     .isPresent());
-            List<String> privileges = onMaster.all().stream()
+            List<String> privileges = expected.all().stream()
                     .filter(each -> !existsEverywhere || login.lacking().contains(each))
                     .map(each -> each.toLowerCase(Locale.ROOT))
                     .toList();
@@ -320,16 +341,20 @@ public final class Doctor {
                 needs(master)
                         .accounts
                         .add(account(
-                                node,
+                                trusted,
                                 user,
-                                onMaster.user(),
+                                expected.user(),
                                 host,
-                                !login.denial().isEmpty(),
+                                isDenied && !login.denial().isEmpty(),
                                 privileges));
             }
         }
 
         private boolean isAddressOf(String id, String host) {
+            // a node may resolve its own name to loopback, as with Debian's 127.0.1.1
+            if (id.equals(self) && isInterfaceAddress(host)) {
+                return true;
+            }
             return log.member(id)
                     .filter(member -> !member.raft().isEmpty())
                     .map(member -> HostPort.parse(member.raft()).host())
@@ -651,6 +676,18 @@ public final class Doctor {
             return Stream.of(NetUtil.toAddressString(InetAddress.getByName(host)));
         } catch (UnknownHostException e) {
             return Stream.empty();
+        }
+    }
+
+    /** Excludes loopback: in an account, it would mean the database server itself. */
+    private static boolean isInterfaceAddress(String host) {
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+        try {
+            return address != null
+                    && !address.isLoopbackAddress()
+                    && NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return false;
         }
     }
 }

@@ -123,12 +123,14 @@ public record ClustersApi(
         if (register) {
             checkSpace(node, known);
         }
-        List<String> warnings = isForced ? List.of() : publishCheck.check(known, master);
+        PublishCheck.Approval approval =
+                isForced ? new PublishCheck.Approval(master, List.of()) : publishCheck.check(known, master);
         String by = request.caller().nameInHistory();
         return writes.write(request, () -> {
-            checkOwnership(request, service, alias, master);
-            WriteOutcome outcome = service.publish(alias, master, register, expected, generation, reason, by);
-            return outcome instanceof WriteOutcome.Committed done ? done.with(warnings) : outcome;
+            checkOwnership(request, service, alias, approval.master());
+            WriteOutcome outcome =
+                    service.publish(alias, approval.master(), register, expected, generation, reason, by);
+            return outcome instanceof WriteOutcome.Committed done ? done.with(approval.warnings()) : outcome;
         });
     }
 

@@ -33,6 +33,9 @@ public final class PublishCheck {
 
     private record Target(String alias, HostPort server) {}
 
+    /** @param master the address to publish; for a monitored server, the listed one, since any other name would count as unmonitored */
+    record Approval(HostPort master, List<String> warnings) {}
+
     private enum Finding {
         WRITABLE,
         READ_ONLY,
@@ -73,11 +76,10 @@ public final class PublishCheck {
     /**
      * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an administrator has
      * named the server.
-     * @return warnings for the operator
      * @throws HttpProblem 409 if the server is read-only or a replaced master, if a majority of the voters cannot reach it, or if it is not
-     *     monitored while the published master accepts writes
+     *     monitored while the published master accepts writes (any monitored server, if that master is not monitored either)
      */
-    List<String> check(String alias, HostPort master) {
+    Approval check(String alias, HostPort master) {
         HostPort server = monitoring(alias)
                 .flatMap(monitoring -> service.findServer(master, monitoring.servers()))
                 .orElse(null);
@@ -87,24 +89,30 @@ public final class PublishCheck {
                 .filter(each -> each.monitoring().isPresent())
                 .orElse(null);
         if (cluster == null) {
-            return List.of();
+            return new Approval(master, List.of());
         }
         if (server == null) {
             HostPort current = cluster.master().address();
-            if (!master.equals(current)
-                    && probeOnAllNodes(alias, current).containsValue(Optional.of(Finding.WRITABLE))) {
+            List<HostPort> listed = cluster.monitoring().orElseThrow().servers();
+            Optional<HostPort> writable = master.equals(current)
+                    ? Optional.empty()
+                    : findWritable(alias, listed.contains(current) ? List.of(current) : listed);
+            if (writable.isPresent()) {
                 throw HttpProblem.conflict(master + " is not a monitored server of " + alias + ", whose master "
-                        + current + " accepts writes; check the address; to publish it anyway, add --force");
+                        + writable.get() + " accepts writes; check the address; to publish it anyway, add --force");
             }
-            return List.of(master + " is not a monitored server of " + alias
-                    + ", and was published without a probe; if it is mistyped, publish the right one");
+            return new Approval(
+                    master,
+                    List.of(master + " is not a monitored server of " + alias
+                            + ", and was published without a probe; if it is mistyped, publish the right one"));
         }
         if (cluster.roles().has(server, RoleState.Flag.REPLACED)) {
             throw HttpProblem.conflict(
                     master
                             + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force");
         }
-        Map<GroupMember, Optional<Finding>> findings = probeOnAllNodes(alias, server);
+        Map<GroupMember, Optional<Finding>> findings =
+                probeOnAllNodes(alias, server).join();
         if (findings.containsValue(Optional.of(Finding.READ_ONLY))) {
             throw HttpProblem.conflict(
                     master + " is read-only; to promote it, run heliograph switchover " + alias + " --candidate "
@@ -121,12 +129,19 @@ public final class PublishCheck {
             throw HttpProblem.conflict(master + " is unreachable from " + String.join(", ", cutOff)
                     + "; see heliograph cluster show " + alias + "; to publish it anyway, add --force");
         }
-        return List.of();
+        return new Approval(server, List.of());
     }
 
-    private Map<GroupMember, Optional<Finding>> probeOnAllNodes(String alias, HostPort server) {
-        return query.broadcastToResponsive(new Target(alias, server), QUERY_TIMEOUT)
-                .join();
+    private Optional<HostPort> findWritable(String alias, List<HostPort> servers) {
+        List<CompletableFuture<Optional<HostPort>>> probes = servers.stream()
+                .map(server -> probeOnAllNodes(alias, server).thenApply(findings -> Optional.of(server)
+                        .filter(unused -> findings.containsValue(Optional.of(Finding.WRITABLE)))))
+                .toList();
+        return probes.stream().flatMap(each -> each.join().stream()).findFirst();
+    }
+
+    private CompletableFuture<Map<GroupMember, Optional<Finding>>> probeOnAllNodes(String alias, HostPort server) {
+        return query.broadcastToResponsive(new Target(alias, server), QUERY_TIMEOUT);
     }
 
     private Optional<Monitoring> monitoring(String alias) {

@@ -215,7 +215,8 @@ paths:
       summary: Publish the master of a cluster; changes no database
       description: >-
         The nodes first probe a monitored server: 409 if it is read-only, or if a majority of them cannot reach it. Any other server is
-        published without a probe, but gets 409 while the monitored master accepts writes. `force` skips these checks.
+        published without a probe, but gets 409 while the monitored master accepts writes (any monitored server, if the master is
+        not monitored). A monitored server is published under its listed name. `force` skips all this.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:

@@ -67,7 +67,10 @@ class PrivilegesScenarioTest extends Scenario {
         start(Setup.semiSync(MYSQL, 3));
         revoke(privilege, db1, db2, last);
 
-        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("missing privileges on db1:3306: grant"));
+        assertThat(ready().warnings())
+                .anyMatch(
+                        warning -> warning.startsWith(
+                                "missing privileges on db1:3306; run heliograph doctor, or on that server only: set sql_log_bin = 0; grant"));
         assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
         db1.kill();
         expectFailover();

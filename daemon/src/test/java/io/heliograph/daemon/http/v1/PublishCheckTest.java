@@ -203,4 +203,24 @@ class PublishCheckTest {
         assertThat(publish("orders", new HostPort("127.0.0.1", 1), "").detail())
                 .contains("whose master " + replica.address() + " accepts writes");
     }
+
+    @Test
+    void when_a_monitored_server_is_given_by_another_name_then_its_listed_name_is_published() throws IOException {
+        monitor(Set.of(), new HostPort("db2", 3306));
+
+        assertThat(publish("orders", new HostPort("10.0.0.2", 3306), "").status())
+                .isEqualTo(200);
+        assertThat(published()).isEqualTo(new HostPort("db2", 3306));
+    }
+
+    @Test
+    void when_an_unlisted_address_is_published_and_a_monitored_server_accepts_writes_then_another_is_refused()
+            throws IOException {
+        monitor(Set.of("dc1"), replica.address());
+        publish("orders", new HostPort("127.0.0.1", 1), ",\"force\":true");
+
+        assertThat(publish("orders", new HostPort("127.0.0.1", 2), "").body())
+                .contains(master.address() + " accepts writes");
+        assertThat(published().port()).isOne();
+    }
 }

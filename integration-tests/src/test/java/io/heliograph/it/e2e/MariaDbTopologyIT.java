@@ -199,9 +199,11 @@ class MariaDbTopologyIT {
         // server 2 is writable, so a hook that fell back to publish would succeed
         assertThat(runHook("orders", address(2))).isEqualTo(4);
         server(3).restart();
+        // it is the first replica that is seen to have lost the master
+        await("empty keys").atMost(SOON).until(this::isBlank);
         run(3, "stop slave", "reset slave all");
         server(3).restart();
-        await("empty keys").atMost(SOON).until(this::isBlank);
+        await("no publication").during(Duration.ofSeconds(3)).atMost(SOON).until(this::isBlank);
         assertThat(topology().path("master").asText()).isEqualTo(address(1));
 
         databases.replace(1);

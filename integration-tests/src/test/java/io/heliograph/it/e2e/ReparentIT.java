@@ -268,7 +268,7 @@ class ReparentIT extends ReparentFixture {
                         2,
                         "select variable_value from information_schema.global_status where variable_name = 'RPL_SEMI_SYNC_MASTER_CLIENTS'")
                 .equals("1"));
-        assertThat(topology().path("lastOperation").toString()).contains("may be lost");
+        assertThat(topology().path("lastOperation").toString()).contains("of writes are lost");
     }
 
     @Tag("quick")

@@ -473,7 +473,8 @@ final class Failover {
         for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
             best = passOverIfPossible(best, server -> replicas.has(server, drawback));
         }
-        return passOverIfPossible(best, ranking::isTooNew);
+        // readiness lists no replica that is beyond the limit
+        return passOverIfPossible(passOverIfPossible(best, server -> !isWithinLossLimit(server)), ranking::isTooNew);
     }
 
     private List<HostPort> passOverIfPossible(List<HostPort> servers, Predicate<HostPort> isUndesirable) {

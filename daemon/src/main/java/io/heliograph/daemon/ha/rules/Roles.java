@@ -425,7 +425,7 @@ public final class Roles {
                 () -> restartEndedReceiver(server),
                 () -> makeReadOnly(server),
                 () -> disableEvents(server),
-                () -> mayChange(server) ? removeSign(server) : List.of());
+                () -> isLeftToOperator(server) ? List.of() : removeSign(server));
     }
 
     private List<Action> rejoin(HostPort server) {

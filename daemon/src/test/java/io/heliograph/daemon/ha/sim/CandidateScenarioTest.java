@@ -209,4 +209,16 @@ class CandidateScenarioTest extends Scenario {
 
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
+
+    @Test
+    void when_the_only_replica_within_the_loss_limit_has_a_newer_version_then_it_is_promoted() {
+        start(Setup.asynchronous(MYSQL, 3).version(2, SimServer.NEWER_MYSQL));
+        last.setReceiveLag(8_000);
+        sim.run(12_000);
+        assertThat(ready().candidates()).containsExactly(db2.address());
+
+        db1.freeze();
+
+        expectMaster(db2);
+    }
 }

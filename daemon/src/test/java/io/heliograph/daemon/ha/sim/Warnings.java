@@ -12,7 +12,8 @@ import java.util.Set;
 
 /**
  * Compares the leader's status with the true state of the servers. The status must show the dangers for which {@link Safety} has an exemption,
- * and offer only commands that would be accepted. It may be wrong for {@link #STALE_MILLIS}, and while a node cannot probe a running server.
+ * and offer only commands that would be accepted. It may be wrong for {@link #STALE_MILLIS}, while a node cannot probe a running server, and while
+ * it says {@code no-monitoring-quorum} because the nodes cannot query each other.
  */
 final class Warnings {
 
@@ -45,6 +46,8 @@ final class Warnings {
         return leader != null
                 && leader.isRunning()
                 && leader.status() != null
+                && !(leader.status().has(Condition.NO_MONITORING_QUORUM)
+                        && sim.nodes.stream().anyMatch(node -> node.dropsInboundQueries || node.dropsOutboundQueries))
                 && sim.servers.all().stream().filter(SimServer::isRunning).allMatch(this::canBeProbed);
     }
 

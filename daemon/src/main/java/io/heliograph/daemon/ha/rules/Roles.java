@@ -364,7 +364,7 @@ public final class Roles {
         return isFresh ? List.of(new Action.AwaitLeaseRenewal()) : renewLease();
     }
 
-    /** A lease that has begun goes on after self-fencing is turned off, until that node is back and knows. */
+    /** A lease that has begun continues after self-fencing is turned off, until that node is back and knows. */
     boolean needsLease() {
         return memory.isAnyNodeCutOff()
                 && (SelfFence.appliesTo(cluster) || at(master).server().sign() instanceof Sign.Lease);

@@ -510,9 +510,11 @@ final class Failover {
             return Round.run(server, new Operation.StartApplier());
         }
         List<HostPort> idle = reachableReplicas()
-                .filter(other -> replicas.canPassOn(other) && Replicas.isDrained(round.at(other)))
+                .filter(other -> replicas.canBeForced(other) && Replicas.isDrained(round.at(other)))
                 .toList();
-        HostPort instead = ranking.best(idle)
+        HostPort instead = ranking.best(
+                        idle.stream().filter(replicas::canPassOn).toList())
+                .or(() -> ranking.best(idle))
                 .filter(other -> !isForced() || !other.equals(reparent.to()))
                 .orElse(null);
         if (instead != null && !Replicas.contains(round.at(instead), round.at(server))) {

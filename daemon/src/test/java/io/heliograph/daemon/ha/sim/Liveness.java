@@ -47,7 +47,8 @@ import java.util.stream.Stream;
  *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that readiness needs to
  *       notice a blocked applier or receiver.
  *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one. While the status says
- *       {@code unreachable-master}, it waits for a replica that has restarted with the default net timeout.
+ *       {@code unreachable-master}, it waits for a replica that has restarted with the default net timeout. It also waits for a hook that is running, and for a
+ *       failover that the status announces.
  * </ol>
  */
 final class Liveness {
@@ -222,11 +223,19 @@ final class Liveness {
             } else if (!sim.hooks.running().isEmpty() && status.message().contains("hook is running")) {
                 sim.trace("the operator waits for the hook");
             } else if (hasHealthyServer()) {
-                sim.check(sim.operator.follow(status), "L2: no command helps: " + status);
+                sim.check(sim.operator.follow(status) || announcesFailover(status), "L2: no command helps: " + status);
             } else {
                 repair.run();
             }
         }
+    }
+
+    /** A blocker can have ended a moment ago. The operator then waits, which counts as a command. */
+    private boolean announcesFailover(ClusterStatus status) {
+        return status.has(Condition.FAILOVER_RUNNING)
+                || (status.has(Condition.DEAD_MASTER)
+                        && sim.cluster().policy().isAutomatic()
+                        && status.readiness() instanceof Readiness.Ready);
     }
 
     /**

@@ -369,7 +369,7 @@ public final class Controller {
                         readiness,
                         ask(alias, controller -> Optional.of(controller.handicaps()))
                                 .orElse(List.of()),
-                        monitor.revisionAge(alias))
+                        monitor.demotionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
                                 alias, controller -> controller.withAcceptedCommand(condition))
                         .orElse(condition));

@@ -101,6 +101,9 @@ final class Monitor {
         private Moment proposedAt = context.moment();
         /** When this node first saw the revision: earlier probes belong to another master. */
         private Moment revisedAt = context.moment();
+        /** When this node first saw the running demotion. */
+        private Moment demotingSince = context.moment();
+
         /** When a server, a failover tool or the operator last changed something. */
         private Moment changedAt = context.moment();
 
@@ -221,6 +224,10 @@ final class Monitor {
             progress.probedAt = context.moment();
             progress.restart();
         }
+        progress.demotingSince =
+                progress.cluster.isDemoting() && Guard.of(0, progress.cluster).equals(Guard.of(0, cluster))
+                        ? progress.demotingSince
+                        : context.moment();
         progress.cluster = cluster;
         progress.changedAt = context.moment();
         if (cluster.isDemoting()) {
@@ -249,9 +256,9 @@ final class Monitor {
         return Objects.requireNonNull(clusters.get(alias)).diagnosis;
     }
 
-    /** For how long this node has known the cluster's revision. */
-    Duration revisionAge(String alias) {
-        return context.moment().since(Objects.requireNonNull(clusters.get(alias)).revisedAt);
+    /** For how long this node has known of the running demotion; meaningless without one. */
+    Duration demotionAge(String alias) {
+        return context.moment().since(Objects.requireNonNull(clusters.get(alias)).demotingSince);
     }
 
     /** Starts a round if one is due. Returns the start of the next one; null while one runs, or no cluster is monitored. */

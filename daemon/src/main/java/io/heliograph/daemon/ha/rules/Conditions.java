@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
  * @param diagnosis what the probes of all nodes show
  * @param readiness null if this node has none
  * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
- * @param revisionAge time since the cluster's revision last changed
+ * @param demotionAge time since the running switchover or failover began
  */
 public record Conditions(
         RegisteredCluster cluster,
         Diagnosis diagnosis,
         @Nullable Readiness readiness,
         List<Blocker> handicaps,
-        Duration revisionAge) {
+        Duration demotionAge) {
 
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
@@ -135,7 +135,7 @@ public record Conditions(
                                     ConditionText.SWITCHOVER_BLOCKED,
                                     Blocker.of(wait)));
         }
-        return reparent.isFailover() && cluster.isDemoting() && revisionAge.compareTo(MAX_FAILOVER) > 0
+        return reparent.isFailover() && cluster.isDemoting() && demotionAge.compareTo(MAX_FAILOVER) > 0
                 ? Optional.of(new ActiveCondition(Condition.DEAD_MASTER, null, ConditionText.FAILOVER_SLOW, ""))
                 : Optional.empty();
     }

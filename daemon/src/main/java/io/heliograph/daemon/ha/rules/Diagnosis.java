@@ -256,6 +256,8 @@ public record Diagnosis(
     private static Optional<HostPort> holderOfLostTransactions(HostPort master, ClusterView view) {
         ServerStatus own = view.get(master).server();
         return view.reachable().stream()
+                // a master refuses a replica that is ahead: if one is connected, the master's probe is just older
+                .filter(server -> !master.equals(Replicas.topOf(server, view)))
                 .filter(server -> !view.get(server).server().id().equals(own.id()))
                 .filter(server -> !own.executed()
                         .contains(view.get(server).server().position().of(own.id())))

@@ -142,6 +142,7 @@ public final class Replicas {
                         || reparent.earlierMasters().contains(source)
                         || reparent.semiSync().servers().contains(server));
         return !isOfReparent
+                && !cluster.roles().has(source, RoleState.Flag.REPLACED)
                 && !source.equals(cluster.master().address())
                 && cluster.monitoring().orElseThrow().servers().contains(source)
                 && !cluster.policy().semiSync().servers().contains(server);

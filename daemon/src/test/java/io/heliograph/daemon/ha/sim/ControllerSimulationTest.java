@@ -41,6 +41,7 @@ class ControllerSimulationTest {
         "3284, a replica below the old master is read after the new master",
         "231490, a replica has the waiting commits of a master that a restored group does not know",
         "271766, a forced failover waits for a blocked applier, and the other replica is errant",
+        "281372, a replica that awaits its repointing has a rebuilt old master as its source",
         "231819, a replica below the old master has commits that wait on the new one",
         "231829, the only replica passes for a second address of the master"
     })

@@ -14,6 +14,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -525,5 +526,16 @@ class HookScenarioTest extends Scenario {
         sim.log.elect(sim.nodes.get(1));
 
         expectMaster(db2, 20_000);
+    }
+
+    @Test
+    void when_a_failover_begins_with_a_hook_then_it_is_not_called_slow_at_once() {
+        start(FENCE, SLOW);
+        sim.run(30_000);
+
+        db1.kill();
+        expectRunning(FENCE);
+
+        assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_RUNNING);
     }
 }

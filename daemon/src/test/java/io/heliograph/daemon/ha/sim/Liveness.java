@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that it or the only candidates
  *       must first catch up.
  *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
- *       need only be writable.
+ *       need only be writable. So it is in a strict cluster whose replicas cannot reach each other: readiness does not know that, and the status
+ *       must say {@code writes-blocked} afterwards.
  *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own settings.
  *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See {@link
  *       SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
@@ -145,7 +146,7 @@ final class Liveness {
                         && sim.runUntil(
                                 isReplaced,
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
-        if (!isReplacedInTime) {
+        if (!isReplacedInTime && !isBlockedByCutBetweenReplicas(old)) {
             sim.check(
                     (warns(ready, "cannot pass transactions on")
                                     && sim.status().command().endsWith("--force"))
@@ -170,6 +171,14 @@ final class Liveness {
                         || sim.safety.hasReusedGtids(),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
+    }
+
+    private boolean isBlockedByCutBetweenReplicas(SimServer old) {
+        return sim.master() != old
+                && sim.cluster().policy().isStrict()
+                && sim.status().has(Condition.WRITES_BLOCKED)
+                && sim.servers.all().stream()
+                        .anyMatch(each -> each != old && !sim.servers.isConnected(each, sim.master()));
     }
 
     /** Checks the second half of L1, if the leader says that it is blocked, and no deadline ends that meanwhile. */

@@ -443,8 +443,10 @@ final class SimOperator {
     private boolean repair(SimServer server, SimServer master) {
         boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
-        boolean hasFailedOnPurged =
-                server.source() == master && !server.isReceiverStarted() && server.needsPurgedOf(master);
+        boolean hasFailedOnPurged = server.source() != null
+                && server.source().replicatesFrom(master)
+                && !server.isReceiverStarted()
+                && server.needsPurgedOf(server.source());
         if (server.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(server)) {
             checkIsShown(server);
             server.restart(true);

@@ -232,11 +232,20 @@ final class Liveness {
             } else if (!sim.hooks.running().isEmpty() && status.message().contains("hook is running")) {
                 sim.trace("the operator waits for the hook");
             } else if (hasHealthyServer()) {
-                sim.check(sim.operator.follow(status) || announcesFailover(status), "L2: no command helps: " + status);
+                sim.check(
+                        sim.operator.follow(status) || announcesFailover(status) || explainsLateDetection(status),
+                        "L2: no command helps: " + status);
             } else {
                 repair.run();
             }
         }
+    }
+
+    /** The replica of a master that is cut off also stays connected until its net timeout. */
+    private static boolean explainsLateDetection(ClusterStatus status) {
+        return status.has(Condition.UNREACHABLE_MASTER)
+                && status.conditions().stream()
+                        .anyMatch(each -> each.message().contains("needs 60 s to detect a dead master"));
     }
 
     /** A blocker can have ended a moment ago. The operator then waits, which counts as a command. */

@@ -28,12 +28,6 @@ final class Losses {
                     .map(Step::text)
                     .collect(Collectors.joining());
         }
-
-        long lostMillis() {
-            return lost.isEmpty()
-                    ? 0
-                    : lost.get(lost.size() - 1).time() - lost.get(0).time();
-        }
     }
 
     private final Simulation sim;
@@ -41,8 +35,15 @@ final class Losses {
     /** By old master, until that is promoted again. */
     private final Map<SimServer, Failover> failovers = new HashMap<>();
 
+    /** A write counts from when its commit returns, which a semi-sync timeout can delay. */
+    private final Map<SimServer.Transaction, Long> acknowledgedAt = new HashMap<>();
+
     Losses(Simulation sim) {
         this.sim = sim;
+    }
+
+    void onAck(SimServer.Transaction transaction) {
+        acknowledgedAt.put(transaction, sim.now());
     }
 
     /** @param lost the acknowledged writes that the new master lacks, oldest first */
@@ -51,9 +52,8 @@ final class Losses {
         failovers.put(old, failover);
         Matcher total = TOTAL.matcher(failover.report());
         sim.check(
-                !total.find() || failover.lostMillis() <= 1_000 * Long.parseLong(total.group(1)),
-                "S2: the writes of " + failover.lostMillis() + " ms are lost, and the timeline says: "
-                        + failover.report());
+                !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
+                "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + failover.report());
     }
 
     void onAckAfterFailover(SimServer old, SimServer.Transaction transaction) {
@@ -85,7 +85,9 @@ final class Losses {
 
     /** The period of acknowledged writes that the failover of this master has lost so far. */
     long lostMillis(SimServer old) {
-        return failovers.containsKey(old) ? failovers.get(old).lostMillis() : 0;
+        List<SimServer.Transaction> lost =
+                failovers.containsKey(old) ? failovers.get(old).lost() : List.of();
+        return lost.isEmpty() ? 0 : acknowledgedAt.get(lost.get(lost.size() - 1)) - acknowledgedAt.get(lost.get(0));
     }
 
     void forget(SimServer server) {

@@ -164,6 +164,7 @@ final class Safety {
     // ---- applications
 
     void onAck(SimServer server, SimServer.Transaction transaction) {
+        losses.onAck(transaction);
         withoutSemiSync = server == withoutSemiSync && server.waitsForAcks() ? null : withoutSemiSync;
         boolean isProtected = sim.setup.requiredAcks > 0 && server != withoutSemiSync;
         if (server == sim.master() && isProtected && !server.waitsForAcks()) {

@@ -202,7 +202,9 @@ final class SimOperator {
     /** Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says. */
     private boolean follow(ActiveCondition condition) {
         Matcher inMessage = IN_MESSAGE.matcher(condition.message());
-        String command = inMessage.find() ? inMessage.group() : condition.command();
+        String command = condition.command().startsWith("heliograph cluster show") && inMessage.find()
+                ? inMessage.group()
+                : condition.command();
         refusal = List.of();
         if (run(command)) {
             return true;

@@ -192,6 +192,7 @@ public final class BinaryFormat {
         writeHostPorts(out, policy.noPromote());
         out.writeLong(policy.timing().delayMillis());
         out.writeLong(policy.timing().cooldownMillis());
+        out.writeBoolean(policy.isAutoRebuild());
     }
 
     public static FailoverPolicy readPolicy(DataInputStream in) throws IOException {
@@ -202,7 +203,8 @@ public final class BinaryFormat {
                 in.readLong(),
                 in.readBoolean(),
                 readHostPorts(in),
-                new FailoverPolicy.Timing(in.readLong(), in.readLong()));
+                new FailoverPolicy.Timing(in.readLong(), in.readLong()),
+                in.readBoolean());
     }
 
     /** Writes the sorted addresses, then their texts. */
@@ -243,6 +245,9 @@ public final class BinaryFormat {
             writeString(out, entry.run());
             writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
             writeHostPorts(out, entry.formerSources());
+            writeString(out, entry.fencedGtids());
+            writeString(out, entry.erasedGtids());
+            writeOptional(out, entry.rebuild(), BinaryFormat::writeRebuild);
         }
     }
 
@@ -257,9 +262,72 @@ public final class BinaryFormat {
                             readString(in),
                             Set.copyOf(readList(
                                     in, unused -> ofWireId(RoleState.Flag.values(), RoleState.Flag::wireId, in))),
-                            readHostPorts(in)));
+                            readHostPorts(in),
+                            readString(in),
+                            readString(in),
+                            in.readBoolean() ? readRebuild(in) : null));
         }
         return new RoleState(version, protection, servers);
+    }
+
+    /** Writes a byte, 0 or 1, then the value if it is 1. */
+    private static <T> void writeOptional(DataOutputStream out, @Nullable T value, Writer<T> writer)
+            throws IOException {
+        out.writeBoolean(value != null);
+        if (value != null) {
+            writer.write(out, value);
+        }
+    }
+
+    static void writePlan(DataOutputStream out, Rebuild.Plan plan) throws IOException {
+        writeHostPort(out, plan.donor());
+        out.writeByte(plan.method().wireId());
+        out.writeBoolean(plan.discardsErrant());
+        out.writeInt(plan.automaticAttempt());
+    }
+
+    static Rebuild.Plan readPlan(DataInputStream in) throws IOException {
+        return new Rebuild.Plan(
+                readHostPort(in),
+                ofWireId(Rebuild.Method.values(), Rebuild.Method::wireId, in),
+                in.readBoolean(),
+                in.readInt());
+    }
+
+    private static void writeRebuild(DataOutputStream out, Rebuild rebuild) throws IOException {
+        out.writeLong(rebuild.id());
+        writePlan(out, rebuild.plan());
+        out.writeByte(rebuild.phase().wireId());
+        writeOptional(out, rebuild.erasure(), BinaryFormat::writeErasure);
+        out.writeLong(rebuild.progress().bytes());
+        out.writeLong(rebuild.progress().totalBytes());
+        writeOptional(out, rebuild.waitingFor(), BinaryFormat::writeWait);
+        writeSteps(out, rebuild.timeline());
+    }
+
+    private static Rebuild readRebuild(DataInputStream in) throws IOException {
+        return new Rebuild(
+                in.readLong(),
+                readPlan(in),
+                ofWireId(Rebuild.Phase.values(), Rebuild.Phase::wireId, in),
+                in.readBoolean() ? readErasure(in) : null,
+                new Rebuild.Progress(in.readLong(), in.readLong()),
+                in.readBoolean() ? readWait(in) : null,
+                readSteps(in));
+    }
+
+    private static void writeErasure(DataOutputStream out, Rebuild.Erasure erasure) throws IOException {
+        out.writeLong(erasure.term());
+        writeHostPort(out, erasure.master());
+        writeString(out, erasure.run());
+        writeString(out, erasure.gtids());
+        writeString(out, erasure.previousClone());
+        out.writeBoolean(erasure.wasIncomplete());
+    }
+
+    private static Rebuild.Erasure readErasure(DataInputStream in) throws IOException {
+        return new Rebuild.Erasure(
+                in.readLong(), readHostPort(in), readString(in), readString(in), readString(in), in.readBoolean());
     }
 
     /** Writes a byte, 0 or 1, then the settings if it is 1. */
@@ -349,28 +417,26 @@ public final class BinaryFormat {
 
     static void writeProgress(DataOutputStream out, Reparent.Progress progress) throws IOException {
         writeList(out, progress.facts(), (unused, fact) -> out.writeByte(fact.wireId()));
-        String failure = progress.postPromoteFailure();
-        out.writeBoolean(failure != null);
-        if (failure != null) {
-            writeString(out, failure);
-        }
-        Reparent.Wait wait = progress.waitingFor();
-        out.writeBoolean(wait != null);
-        if (wait != null) {
-            writeString(out, wait.name());
-            writeOptionalHostPort(out, wait.server());
-            writeString(out, wait.message());
-            writeString(out, wait.command());
-        }
+        writeOptional(out, progress.postPromoteFailure(), BinaryFormat::writeString);
+        writeOptional(out, progress.waitingFor(), BinaryFormat::writeWait);
+    }
+
+    private static void writeWait(DataOutputStream out, Reparent.Wait wait) throws IOException {
+        writeString(out, wait.name());
+        writeOptionalHostPort(out, wait.server());
+        writeString(out, wait.message());
+        writeString(out, wait.command());
+    }
+
+    private static Reparent.Wait readWait(DataInputStream in) throws IOException {
+        return new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readString(in));
     }
 
     static Reparent.Progress readProgress(DataInputStream in) throws IOException {
         return new Reparent.Progress(
                 Set.copyOf(readList(in, unused -> ofWireId(Reparent.Fact.values(), Reparent.Fact::wireId, in))),
                 in.readBoolean() ? readString(in) : null,
-                in.readBoolean()
-                        ? new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readString(in))
-                        : null);
+                in.readBoolean() ? readWait(in) : null);
     }
 
     public static void writeSteps(DataOutputStream out, List<Step> steps) throws IOException {

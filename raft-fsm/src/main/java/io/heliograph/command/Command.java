@@ -56,7 +56,9 @@ public sealed interface Command {
         REJOIN(48, Rejoin.class),
         DECLARE_STOPPED(49, DeclareStopped.class),
         RELEASE_FAILOVERS(50, ReleaseFailovers.class),
-        RECORD_LOSS(51, RecordLoss.class);
+        RECORD_LOSS(51, RecordLoss.class),
+        BEGIN_REBUILD(52, BeginRebuild.class),
+        ABORT_REBUILD(53, AbortRebuild.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -259,6 +261,22 @@ public sealed interface Command {
      * @param master the command is rejected if another server is the master, or it is being demoted
      */
     record Rejoin(String alias, HostPort server, HostPort master) implements Command {}
+
+    /**
+     * Begins an operator's {@link Rebuild}. Rejected if one is running on the server, or if the server or the donor is a donor already.
+     *
+     * @param master the command is rejected if another server is the master, or it is changing
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
+     */
+    record BeginRebuild(String alias, HostPort server, HostPort master, Rebuild.Plan plan, long decidedAt)
+            implements Command {}
+
+    /**
+     * Ends the rebuild of a server; changes nothing if none is running. Once the copy has begun, the server stays incomplete.
+     *
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
+     */
+    record AbortRebuild(String alias, HostPort server, long decidedAt) implements Command {}
 
     /** Records the operator's word that a member of the semi-sync set is stopped, so that it may leave. Changes nothing for another server. */
     record DeclareStopped(String alias, HostPort server) implements Command {}

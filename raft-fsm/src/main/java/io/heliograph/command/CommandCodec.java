@@ -1,5 +1,6 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Command.AbortRebuild;
 import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
@@ -8,6 +9,7 @@ import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
+import io.heliograph.command.Command.BeginRebuild;
 import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
@@ -163,6 +165,20 @@ public final class CommandCodec {
                 BinaryFormat.writeOptionalHostPort(out, ((Acknowledge) command).server());
             }
             case DECLARE_CLUSTER -> BinaryFormat.writeString(out, ((DeclareCluster) command).alias());
+            case BEGIN_REBUILD -> {
+                BeginRebuild begin = (BeginRebuild) command;
+                BinaryFormat.writeString(out, begin.alias());
+                BinaryFormat.writeHostPort(out, begin.server());
+                BinaryFormat.writeHostPort(out, begin.master());
+                BinaryFormat.writePlan(out, begin.plan());
+                out.writeLong(begin.decidedAt());
+            }
+            case ABORT_REBUILD -> {
+                AbortRebuild abort = (AbortRebuild) command;
+                BinaryFormat.writeString(out, abort.alias());
+                BinaryFormat.writeHostPort(out, abort.server());
+                out.writeLong(abort.decidedAt());
+            }
             case REJOIN -> {
                 BinaryFormat.writeString(out, ((Rejoin) command).alias());
                 BinaryFormat.writeHostPort(out, ((Rejoin) command).server());
@@ -276,6 +292,14 @@ public final class CommandCodec {
                     BinaryFormat.readString(in), in.readLong(), BinaryFormat.readRoleState(in));
             case ACKNOWLEDGE -> new Acknowledge(BinaryFormat.readString(in), BinaryFormat.readOptionalHostPort(in));
             case DECLARE_CLUSTER -> new DeclareCluster(BinaryFormat.readString(in));
+            case BEGIN_REBUILD -> new BeginRebuild(
+                    BinaryFormat.readString(in),
+                    BinaryFormat.readHostPort(in),
+                    BinaryFormat.readHostPort(in),
+                    BinaryFormat.readPlan(in),
+                    in.readLong());
+            case ABORT_REBUILD -> new AbortRebuild(
+                    BinaryFormat.readString(in), BinaryFormat.readHostPort(in), in.readLong());
             case REJOIN -> new Rejoin(
                     BinaryFormat.readString(in), BinaryFormat.readHostPort(in), BinaryFormat.readHostPort(in));
             case DECLARE_STOPPED -> new DeclareStopped(BinaryFormat.readString(in), BinaryFormat.readHostPort(in));

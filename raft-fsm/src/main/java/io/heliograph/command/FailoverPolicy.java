@@ -13,6 +13,7 @@ import java.util.List;
  *     prove that none is lost
  * @param isSelfFencing whether a node that loses its quorum may make the master read-only; only with a maximum data loss
  * @param noPromote servers that are never promoted; sorted
+ * @param isAutoRebuild whether the leader rebuilds a master that a lossless failover has replaced, and that cannot rejoin
  */
 public record FailoverPolicy(
         Mode mode,
@@ -21,7 +22,8 @@ public record FailoverPolicy(
         long maxDataLossMillis,
         boolean isSelfFencing,
         List<HostPort> noPromote,
-        Timing timing) {
+        Timing timing,
+        boolean isAutoRebuild) {
 
     public static final FailoverPolicy NONE = manual(List.of());
 
@@ -56,18 +58,18 @@ public record FailoverPolicy(
     }
 
     public static FailoverPolicy manual(List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, false, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, false, noPromote, Timing.DEFAULT, false);
     }
 
     /** Automatic failover with semi-synchronous replication. */
     public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, false, noPromote, Timing.DEFAULT);
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, false, noPromote, Timing.DEFAULT, false);
     }
 
     /** Automatic failover with asynchronous replication. */
     public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
         return new FailoverPolicy(
-                Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, false, noPromote, Timing.DEFAULT);
+                Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, false, noPromote, Timing.DEFAULT, false);
     }
 
     public boolean isAutomatic() {
@@ -85,18 +87,25 @@ public record FailoverPolicy(
     }
 
     public FailoverPolicy withSelfFencing(boolean next) {
-        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, next, noPromote, timing);
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, next, noPromote, timing, isAutoRebuild);
     }
 
     public FailoverPolicy withTiming(Timing next) {
-        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, next);
+        return new FailoverPolicy(
+                mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, next, isAutoRebuild);
     }
 
     public FailoverPolicy withStrict(boolean next) {
-        return new FailoverPolicy(mode, semiSync, next, maxDataLossMillis, isSelfFencing, noPromote, timing);
+        return new FailoverPolicy(
+                mode, semiSync, next, maxDataLossMillis, isSelfFencing, noPromote, timing, isAutoRebuild);
     }
 
     public FailoverPolicy withSemiSync(SemiSync next) {
-        return new FailoverPolicy(mode, next, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing);
+        return new FailoverPolicy(
+                mode, next, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing, isAutoRebuild);
+    }
+
+    public FailoverPolicy withAutoRebuild(boolean next) {
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing, next);
     }
 }

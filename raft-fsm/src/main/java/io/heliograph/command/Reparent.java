@@ -1,13 +1,10 @@
 package io.heliograph.command;
 
 import io.heliograph.net.HostPort;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -290,17 +287,8 @@ public record Reparent(
                         timeline.stream(),
                         steps.stream().filter(step -> !isPromoted || step.type() != Step.Type.PROMOTED))
                 .distinct()
-                .collect(Collectors.toCollection(ArrayList::new));
-        while (all.size() > MAX_STEPS) {
-            Map<Step.Type, Long> counts =
-                    all.stream().collect(Collectors.groupingBy(Step::type, Collectors.counting()));
-
-            long most = Collections.max(counts.values());
-            all.remove(all.stream()
-                    .filter(step -> counts.getOrDefault(step.type(), 0L) == most)
-                    .findFirst()
-                    .orElseThrow());
-        }
-        return new Reparent(id, kind, from, to, phase, earlierMasters, baseline, progress, reason, by, all);
+                .toList();
+        return new Reparent(
+                id, kind, from, to, phase, earlierMasters, baseline, progress, reason, by, Step.shortened(all));
     }
 }

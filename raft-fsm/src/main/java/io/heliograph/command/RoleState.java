@@ -7,9 +7,11 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader's reconciler keeps in the Raft log about a monitored cluster, so that any later leader can continue: the semi-sync set,
@@ -76,7 +78,15 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
         NEEDS_PURGED(13),
         /** It was unreachable when its master began to reuse the GTIDs of lost transactions. Only the operator can compare its data. */
-        MAY_HAVE_DIVERGED(14);
+        MAY_HAVE_DIVERGED(14),
+        /** A {@link Rebuild} may have erased its data, and has not finished. Only another one, or the operator's word, clears this. */
+        INCOMPLETE(15),
+        /** A clone that is no longer wanted may still be running on it. */
+        STOP_CLONE(16),
+        /** A lossless failover has replaced it, and nothing suggests that an application was told of a transaction that only it has. */
+        NO_ACKNOWLEDGED_LOSS(17),
+        /** The process that such a failover replaced has been seen again, still waiting for ACKs. */
+        SEEN_AWAITING_ACKS(18);
 
         private final int wireId;
 
@@ -93,10 +103,20 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * @param run the {@link KnownServer#run} of the process that the flags are about; empty if unknown
      * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
      *     if one of them is promoted
+     * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
+     * @param erasedGtids errant transactions that it has, or may have, and that a rebuild has erased on another server. That server reuses
+     *     their GTIDs, so that a comparison with the master stops showing them
+     * @param rebuild the running or last one; null for none
      */
-    public record Server(String run, Set<Flag> flags, List<HostPort> formerSources) {
+    public record Server(
+            String run,
+            Set<Flag> flags,
+            List<HostPort> formerSources,
+            String fencedGtids,
+            String erasedGtids,
+            @Nullable Rebuild rebuild) {
 
-        static final Server NONE = new Server("", Set.of(), List.of());
+        static final Server NONE = new Server("", Set.of(), List.of(), "", "", null);
 
         public Server {
             flags = Collections.unmodifiableSet(copy(flags));
@@ -110,7 +130,12 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
 
     /** The flags for which the leader reconciles a cluster even without automatic failover. */
     private static final Set<Flag> PENDING = EnumSet.complementOf(EnumSet.of(
-            Flag.MEMBER, Flag.MAY_HAVE_DIVERGED, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED));
+            Flag.MEMBER,
+            Flag.MAY_HAVE_DIVERGED,
+            Flag.INCOMPLETE,
+            Flag.UNVERIFIED,
+            Flag.STARTS_WITH_ACKS,
+            Flag.DECLARED_STOPPED));
 
     public RoleState {
         Map<HostPort, Server> kept = new HashMap<>(servers);
@@ -147,7 +172,51 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     /** Whether a switchover, a failover or a command has left work for the leader. */
     public boolean hasPendingWork() {
         return protection == Protection.RELEASING_COMMITS
-                || servers.values().stream().anyMatch(each -> !Collections.disjoint(each.flags(), PENDING));
+                || servers.values().stream()
+                        .anyMatch(each -> !Collections.disjoint(each.flags(), PENDING)
+                                || !each.erasedGtids().isEmpty()
+                                || (each.rebuild() != null && each.rebuild().isRunning()));
+    }
+
+    /** The rebuild that is running on a server. */
+    public Optional<Rebuild> runningRebuild(HostPort server) {
+        return Optional.ofNullable(of(server).rebuild()).filter(Rebuild::isRunning);
+    }
+
+    /** The servers on which a rebuild is running; sorted. */
+    public List<HostPort> rebuilding() {
+        return Monitoring.sorted(servers.keySet().stream()
+                .filter(server -> runningRebuild(server).isPresent())
+                .toList());
+    }
+
+    /** Whether a server is being rebuilt, or is {@link Flag#INCOMPLETE}. It may then be no candidate, donor or new member, and gets no reads. */
+    public boolean isOutOfService(HostPort server) {
+        return has(server, Flag.INCOMPLETE) || runningRebuild(server).isPresent();
+    }
+
+    /** The servers that have just got their copy, so that their recorded identities and positions no longer apply. */
+    public List<HostPort> restartingWithCopy() {
+        return rebuilding().stream()
+                .filter(server -> runningRebuild(server).orElseThrow().phase() == Rebuild.Phase.RESTARTING)
+                .toList();
+    }
+
+    /** Whether a rebuild has taken a server out of replication, and has not handed it back to catch up. */
+    public boolean isHeldByRebuild(HostPort server) {
+        return runningRebuild(server)
+                .filter(rebuild -> rebuild.phase() != Rebuild.Phase.CATCHING_UP)
+                .isPresent();
+    }
+
+    /** The server that this one is the donor for; empty once the copy is complete. */
+    public Optional<HostPort> recipientOf(HostPort donor) {
+        return rebuilding().stream()
+                .filter(server -> runningRebuild(server)
+                        .filter(rebuild -> rebuild.plan().donor().equals(donor)
+                                && rebuild.phase().compareTo(Rebuild.Phase.COPYING) <= 0)
+                        .isPresent())
+                .findFirst();
     }
 
     // ---- copies with the same version
@@ -174,15 +243,87 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         Server before = of(server);
         Set<Flag> next = Server.copy(before.flags());
         boolean isChanged = isSet ? next.addAll(List.of(flags)) : next.removeAll(List.of(flags));
-        return isChanged ? with(server, new Server(before.run(), next, before.formerSources())) : this;
+        return isChanged
+                ? with(
+                        server,
+                        new Server(
+                                before.run(),
+                                next,
+                                before.formerSources(),
+                                before.fencedGtids(),
+                                before.erasedGtids(),
+                                before.rebuild()))
+                : this;
     }
 
     public RoleState withRun(HostPort server, String run) {
-        return with(server, new Server(run, of(server).flags(), of(server).formerSources()));
+        Server old = of(server);
+        return with(
+                server, new Server(run, old.flags, old.formerSources, old.fencedGtids, old.erasedGtids, old.rebuild));
     }
 
     public RoleState withFormerSources(HostPort server, List<HostPort> sources) {
-        return with(server, new Server(of(server).run(), of(server).flags(), sources));
+        Server old = of(server);
+        return with(server, new Server(old.run, old.flags, sources, old.fencedGtids, old.erasedGtids, old.rebuild));
+    }
+
+    public RoleState withFencedGtids(HostPort server, String gtids) {
+        Server old = of(server);
+        return with(server, new Server(old.run, old.flags, old.formerSources, gtids, old.erasedGtids, old.rebuild));
+    }
+
+    public RoleState withErasedGtids(HostPort server, String gtids) {
+        Server old = of(server);
+        return with(server, new Server(old.run, old.flags, old.formerSources, old.fencedGtids, gtids, old.rebuild));
+    }
+
+    public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
+        Server old = of(server);
+        return with(
+                server, new Server(old.run, old.flags, old.formerSources, old.fencedGtids, old.erasedGtids, rebuild));
+    }
+
+    /** Begins a rebuild. It continues the timeline of one that did not complete, which names the saved transactions. */
+    public RoleState withNewRebuild(HostPort server, Rebuild.Plan plan, Step started) {
+        Rebuild last = of(server).rebuild();
+        List<Step> earlier = last == null || last.phase() == Rebuild.Phase.COMPLETED ? List.of() : last.timeline();
+        return withRebuild(
+                server,
+                new Rebuild(version, plan, Rebuild.Phase.PREPARING, null, Rebuild.Progress.NONE, null, earlier)
+                        .with(started));
+    }
+
+    /**
+     * Ends the rebuild that is running on a server, if there is one, before it has completed.
+     *
+     * @param end of the type {@link Step.Type#ABORTED} or {@link Step.Type#FAILED}
+     */
+    public RoleState withEndedRebuild(HostPort server, Step end) {
+        Rebuild rebuild = runningRebuild(server).orElse(null);
+        if (rebuild == null) {
+            return this;
+        }
+        Rebuild.Phase phase = end.type() == Step.Type.ABORTED ? Rebuild.Phase.ABORTED : Rebuild.Phase.FAILED;
+        RoleState next =
+                withCloneToStop(server).withRebuild(server, rebuild.in(phase).with(end));
+        return rebuild.erasure() == null ? next : next.with(server, Flag.INCOMPLETE);
+    }
+
+    /** Sets {@link Flag#STOP_CLONE} if the server's rebuild may have started a clone. */
+    public RoleState withCloneToStop(HostPort server) {
+        return runningRebuild(server)
+                .filter(rebuild -> rebuild.phase() == Rebuild.Phase.COPYING
+                        && rebuild.plan().method() == Rebuild.Method.CLONE)
+                .map(rebuild -> with(server, Flag.STOP_CLONE))
+                .orElse(this);
+    }
+
+    /** For a command that has no time of its own. */
+    private RoleState withAbortedRebuild(HostPort server, String cause) {
+        return runningRebuild(server)
+                .map(rebuild ->
+                        withEndedRebuild(server, new Step(rebuild.lastStep().time(), Step.Type.ABORTED, cause)))
+                .orElse(this);
     }
 
     private RoleState with(HostPort server, Server entry) {
@@ -213,7 +354,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 .withFormerSources(server, List.of())
                 .withRun(server, has(server, Flag.REPLACED) ? of(server).run() : ""));
         for (HostPort server : replicas) {
-            next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED);
+            next = next.set(server, !has(server, Flag.INCOMPLETE), Flag.MEMBER, Flag.UNVERIFIED);
         }
         return protection == Protection.RELEASING_COMMITS ? next : next.with(Protection.UNPROTECTED);
     }
@@ -223,9 +364,27 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
      */
     public RoleState restored() {
-        RoleState next = NONE;
+        RoleState next = restoredRebuilds();
         for (HostPort server : all(Flag.REPLACED)) {
             next = next.with(server, Flag.REPLACED).set(server, has(server, Flag.REJOIN), Flag.REJOIN);
+        }
+        return next;
+    }
+
+    /** The part of {@link #restored} that starts no work: running rebuilds are aborted, and incomplete servers stay out of service. */
+    public RoleState restoredRebuilds() {
+        RoleState next = NONE;
+        for (HostPort server : servers.keySet()) {
+            next = next.withRebuild(server, of(server).rebuild())
+                    .withErasedGtids(server, of(server).erasedGtids())
+                    .withAbortedRebuild(server, "aborted, because the group was restored")
+                    .without(server, Flag.STOP_CLONE);
+            // it may have been rebuilt and written to since the snapshot
+            next = next.set(
+                    server,
+                    has(server, Flag.INCOMPLETE) || next.has(server, Flag.INCOMPLETE),
+                    Flag.INCOMPLETE,
+                    Flag.MAY_HAVE_DIVERGED);
         }
         return next;
     }
@@ -249,7 +408,12 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     public RoleState withMaster(HostPort old, HostPort master) {
         RoleState next = forEach((state, server) -> {
             List<HostPort> sources = of(server).formerSources();
-            return state.without(server, Flag.ENABLE_EVENTS, Flag.ENABLE_SEMI_SYNC, Flag.NEEDS_PURGED)
+            return state.without(
+                            server,
+                            Flag.ENABLE_EVENTS,
+                            Flag.ENABLE_SEMI_SYNC,
+                            Flag.NEEDS_PURGED,
+                            Flag.NO_ACKNOWLEDGED_LOSS)
                     .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)
                     .withFormerSources(
                             server,
@@ -259,6 +423,11 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                                     .toList());
         });
         return next.with(master, Server.NONE)
+                .withRebuild(
+                        master,
+                        withAbortedRebuild(master, "aborted, because the server was published as the master")
+                                .of(master)
+                                .rebuild())
                 .set(master, has(master, Flag.STARTS_WITH_ACKS), Flag.STARTS_WITH_ACKS)
                 .with(Protection.UNPROTECTED);
     }

@@ -1,11 +1,15 @@
 package io.heliograph.command;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
- * One event in the timeline of a switchover or failover.
+ * One event in the timeline of a switchover, failover or rebuild.
  *
  * @param time in milliseconds since 1970, by the clock of the node that recorded it; for display only
  * @param text one line for the operator; cut after {@value Command#MAX_REASON} characters
@@ -31,7 +35,12 @@ public record Step(long time, Type type, String text) {
         ABORTED(11),
         COMPLETED(12),
         /** Instead of {@link #FENCED}, if nothing proves that the old master has stopped accepting writes. */
-        NOT_FENCED(13);
+        NOT_FENCED(13),
+        /** A rebuild has saved errant transactions. The text names the file. */
+        SAVED(14),
+        COPYING(15),
+        COPIED(16),
+        FAILED(17);
 
         private final int wireId;
 
@@ -64,5 +73,19 @@ public record Step(long time, Type type, String text) {
                 .filter(step -> step.type == type)
                 .map(Step::time)
                 .findFirst();
+    }
+
+    /** Drops steps beyond {@link Reparent#MAX_STEPS}. */
+    static List<Step> shortened(List<Step> timeline) {
+        List<Step> kept = new ArrayList<>(timeline);
+        while (kept.size() > Reparent.MAX_STEPS) {
+            Map<Type, Long> counts = kept.stream().collect(Collectors.groupingBy(Step::type, Collectors.counting()));
+            long most = Collections.max(counts.values());
+            kept.remove(kept.stream()
+                    .filter(step -> counts.getOrDefault(step.type(), 0L) == most)
+                    .findFirst()
+                    .orElseThrow());
+        }
+        return kept;
     }
 }

@@ -54,7 +54,9 @@ public sealed interface CommandResult {
         /** There is no token of this name. */
         UNKNOWN_TOKEN(7),
         /** The cluster has changed since the command was proposed. */
-        CONCURRENT_CHANGE(8);
+        CONCURRENT_CHANGE(8),
+        /** The server is being rebuilt, or is incomplete. */
+        OUT_OF_SERVICE(9);
 
         private final int wireId;
 

@@ -3,6 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Command.AbortRebuild;
 import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
@@ -10,6 +11,7 @@ import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
+import io.heliograph.command.Command.BeginRebuild;
 import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
@@ -102,6 +104,8 @@ public final class StateMachine {
             Command.Type.DELETE_CLUSTER,
             Command.Type.PAUSE,
             Command.Type.REJOIN,
+            Command.Type.BEGIN_REBUILD,
+            Command.Type.ABORT_REBUILD,
             Command.Type.DECLARE_STOPPED,
             Command.Type.ACKNOWLEDGE);
 
@@ -197,6 +201,8 @@ public final class StateMachine {
             case ABORT_REPARENT -> abortReparent(now, (AbortReparent) command, by);
             case SET_ROLE_STATE -> setRoleState(now, (SetRoleState) command);
             case ACKNOWLEDGE -> acknowledge(now, (Acknowledge) command);
+            case BEGIN_REBUILD -> beginRebuild(now, (BeginRebuild) command, by);
+            case ABORT_REBUILD -> abortRebuild(now, (AbortRebuild) command, by);
             case REJOIN -> rejoin(now, (Rejoin) command);
             case DECLARE_STOPPED -> declareStopped(now, (DeclareStopped) command);
             case RELEASE_FAILOVERS -> release(now, (ReleaseFailovers) command);
@@ -257,6 +263,9 @@ public final class StateMachine {
             Optional<Refused> switchover = isSame ? Optional.empty() : rejectDuringSwitchover(cluster);
             if (switchover.isPresent()) {
                 return switchover.get();
+            }
+            if (cluster.roles().has(command.master().address(), Flag.INCOMPLETE)) {
+                return outOfService(cluster, command.master().address());
             }
             // publishing an inherited master confirms it, which needs a revision above that of every store
             boolean confirms = now.desired().inherited(cluster.head()).isPresent()
@@ -351,6 +360,11 @@ public final class StateMachine {
         if (switchover.isPresent()) {
             return switchover.get();
         }
+        for (HostPort server : cluster.roles().rebuilding()) {
+            if (next == null || !next.servers().contains(server)) {
+                return outOfService(cluster, server);
+            }
+        }
         RegisteredCluster configured = next == null
                 ? cluster.withMonitoring(null)
                 : cluster.withMonitoring(monitoring(cluster, next))
@@ -440,7 +454,7 @@ public final class StateMachine {
     private CommandResult setDetectedMaster(ReplicatedState now, long index, SetDetectedMaster command) {
         SetMaster set = command.command();
         Optional<RegisteredCluster> known = stillCurrent(now, set.alias(), command.revision());
-        if (known.isEmpty()) {
+        if (known.isEmpty() || known.get().roles().has(set.master().address(), Flag.INCOMPLETE)) {
             return withoutKeys(false);
         }
 
@@ -671,7 +685,7 @@ public final class StateMachine {
                             + "' has advanced since the dry run, or another one has begun",
                     null);
         }
-        String reason = "aborted by " + (by.isEmpty() ? "the operator" : by);
+        String reason = "aborted by " + callerOrOperator(by);
         Reparent aborted = current.with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
         if (cluster.isDemoting()) {
             aborted = aborted.promoting(aborted.from(), reason);
@@ -712,8 +726,78 @@ public final class StateMachine {
                 .filter(cluster -> cluster.monitoring().isPresent()
                         && cluster.revision().value() == command.revision()
                         && cluster.roles().version() == command.state().version());
-        known.ifPresent(cluster -> now.clusters().put(cluster.withRoles(command.state())));
+        known.ifPresent(
+                cluster -> now.clusters().put(withoutErasedIdentities(cluster).withRoles(command.state())));
         return withoutKeys(known.isPresent());
+    }
+
+    private static RegisteredCluster withoutErasedIdentities(RegisteredCluster cluster) {
+        Monitoring monitoring = cluster.monitoring().orElseThrow();
+        List<HostPort> erased = cluster.roles().restartingWithCopy();
+        return cluster.withMonitoring(monitoring.withKnown(
+                monitoring.eligible().stream()
+                        .filter(server -> !erased.contains(server))
+                        .toList(),
+                monitoring.known().stream()
+                        .filter(each -> !erased.contains(each.server()))
+                        .toList()));
+    }
+
+    private static CommandResult beginRebuild(ReplicatedState now, BeginRebuild command, String by) {
+        RegisteredCluster cluster = now.clusters().get(command.alias()).orElse(null);
+        if (cluster == null || cluster.monitoring().isEmpty()) {
+            return unknownCluster(command.alias());
+        }
+        HostPort server = command.server();
+        HostPort donor = command.plan().donor();
+        RoleState roles = cluster.roles();
+        if (roles.runningRebuild(server).isPresent()) {
+            return outOfService(cluster, server);
+        }
+        boolean isCurrent = cluster.master().address().equals(command.master())
+                && !cluster.isChangingMaster()
+                && cluster.monitoring().orElseThrow().servers().containsAll(List.of(server, donor));
+        boolean isBusy = roles.isOutOfService(donor)
+                || roles.recipientOf(donor).isPresent()
+                || roles.recipientOf(server).isPresent();
+        if (!isCurrent || isBusy || server.equals(command.master()) || server.equals(donor)) {
+            return concurrentChange(command.alias());
+        }
+        Step started = new Step(command.decidedAt(), Step.Type.STARTED, "rebuild started by " + callerOrOperator(by));
+        return update(
+                now,
+                command.alias(),
+                unused -> cluster.withRoles(roles.withNewRebuild(server, command.plan(), started)));
+    }
+
+    private static CommandResult abortRebuild(ReplicatedState now, AbortRebuild command, String by) {
+        Step aborted = new Step(command.decidedAt(), Step.Type.ABORTED, "aborted by " + callerOrOperator(by));
+        return update(
+                now,
+                command.alias(),
+                cluster -> cluster.roles().runningRebuild(command.server()).isEmpty()
+                        ? cluster
+                        : cluster.withRoles(cluster.roles().withEndedRebuild(command.server(), aborted)));
+    }
+
+    private static String callerOrOperator(String by) {
+        return by.isEmpty() ? "the operator" : by;
+    }
+
+    private static Refused outOfService(RegisteredCluster cluster, HostPort server) {
+        String arguments = cluster.alias() + " --server " + server;
+        String cause;
+        if (cluster.roles().runningRebuild(server).isPresent()) {
+            cause = " is being rebuilt; wait for that, or run heliograph abort " + arguments;
+        } else if (cluster.roles().has(server, Flag.STOP_CLONE)) {
+            cause =
+                    " is incomplete, and a clone may still be erasing it; the leader stops that as soon as it reaches the server";
+        } else {
+            cause =
+                    " is incomplete, because its rebuild did not finish; rebuild it or, if you have checked its data, run heliograph acknowledge "
+                            + arguments;
+        }
+        return new Refused(Reason.OUT_OF_SERVICE, server + cause, null);
     }
 
     private static CommandResult rejoin(ReplicatedState now, Rejoin command) {
@@ -723,6 +807,7 @@ public final class StateMachine {
                 .filter(cluster -> cluster.isDemoting()
                         || !cluster.master().address().equals(command.master())
                         || server.equals(command.master())
+                        || cluster.roles().isOutOfService(server)
                         || cluster.monitoring()
                                 .filter(each -> !each.servers().contains(server))
                                 .isPresent())
@@ -748,18 +833,27 @@ public final class StateMachine {
     }
 
     private static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
+        HostPort server = command.server();
+        RegisteredCluster known = now.clusters().get(command.alias()).orElse(null);
+        if (known != null
+                && server != null
+                && (known.roles().runningRebuild(server).isPresent()
+                        || known.roles().has(server, Flag.STOP_CLONE))) {
+            return outOfService(known, server);
+        }
         return update(now, command.alias(), cluster -> {
-            if (command.server() == null) {
+            if (server == null) {
                 return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(0));
             }
             Monitoring monitoring = cluster.monitoring().orElseThrow();
             List<KnownServer> others = monitoring.known().stream()
-                    .filter(each -> !each.server().equals(command.server()))
+                    .filter(each -> !each.server().equals(server))
                     .toList();
             RegisteredCluster accepted = cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
-            return cluster.roles().has(command.server(), Flag.MAY_HAVE_DIVERGED)
-                    ? accepted.withRoles(cluster.roles().without(command.server(), Flag.MAY_HAVE_DIVERGED))
-                    : accepted;
+            RoleState roles = cluster.roles()
+                    .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
+                    .withErasedGtids(server, "");
+            return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
         });
     }
 
@@ -939,7 +1033,12 @@ public final class StateMachine {
     private static CommandResult remove(
             ReplicatedState now, String alias, Function<RegisteredCluster, CommandResult> removal) {
         if (!now.clusters().waiting().contains(alias)) {
-            return unlessSwitchingOver(now, alias, removal);
+            return unlessSwitchingOver(
+                    now,
+                    alias,
+                    cluster -> cluster.roles().rebuilding().isEmpty()
+                            ? removal.apply(cluster)
+                            : outOfService(cluster, cluster.roles().rebuilding().get(0)));
         }
         now.clusters().remove(alias);
         return withoutKeys(true);
@@ -959,6 +1058,11 @@ public final class StateMachine {
     private CommandResult setAlias(ReplicatedState now, long index, RegisteredCluster cluster, SetAlias command) {
         if (command.to().equals(command.from())) {
             return new Done(cluster.revision(), false, List.of());
+        }
+        // the leader's jobs belong to the alias
+        Optional<HostPort> recipient = cluster.roles().rebuilding().stream().findFirst();
+        if (recipient.isPresent()) {
+            return outOfService(cluster, recipient.get());
         }
         if (now.clusters().get(command.to()).isPresent()) {
             return new Refused(Reason.KEY_IN_USE, "the alias '" + command.to() + "' is that of another cluster", null);
@@ -1172,7 +1276,8 @@ public final class StateMachine {
                 old.clusters().all().stream().anyMatch(each -> each.policy().isAutomatic());
         for (RegisteredCluster each : old.clusters().all()) {
             // without the pause, nothing would hold pending work back until the operator has confirmed the master
-            RoleState kept = hasAutomatic ? each.roles().restored() : RoleState.NONE;
+            RoleState kept =
+                    hasAutomatic ? each.roles().restored() : each.roles().restoredRebuilds();
             Monitoring unverified = each.monitoring()
                     .map(monitoring ->
                             monitoring.withRoles(kept.withUnverifiedMembers(semiSyncReplicas(each.policy(), each))))

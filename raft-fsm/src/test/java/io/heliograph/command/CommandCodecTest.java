@@ -79,7 +79,9 @@ class CommandCodecTest {
                         "REJOIN=48",
                         "DECLARE_STOPPED=49",
                         "RELEASE_FAILOVERS=50",
-                        "RECORD_LOSS=51");
+                        "RECORD_LOSS=51",
+                        "BEGIN_REBUILD=52",
+                        "ABORT_REBUILD=53");
     }
 
     static Stream<String> examples() {

@@ -79,14 +79,29 @@ final class Commands {
             "alice",
             List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
 
+    private static final Rebuild.Plan PLAN = new Rebuild.Plan(IPV6.address(), Rebuild.Method.HOOK, true, 2);
+
     private static final RoleState ROLES = new RoleState(
             9,
             RoleState.Protection.COMMITTING_ALONE,
             Map.of(
                     IPV4.address(),
                             new RoleState.Server(
-                                    "1700000000", Set.of(RoleState.Flag.values()), List.of(IPV6.address())),
-                    IPV6.address(), new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of())));
+                                    "1700000000",
+                                    Set.of(RoleState.Flag.values()),
+                                    List.of(IPV6.address()),
+                                    "0-1:1-9",
+                                    "0-2:5-7",
+                                    new Rebuild(
+                                            8,
+                                            PLAN,
+                                            Rebuild.Phase.COPYING,
+                                            new Rebuild.Erasure(
+                                                    3, IPV6.address(), "1700000001", "0-1:1-8", "earlier", true),
+                                            new Rebuild.Progress(5, 6),
+                                            new Reparent.Wait("no-donor", null, "why", "run"),
+                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
+                    IPV6.address(), new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of(), "", "", null)));
 
     private Commands() {}
 
@@ -114,6 +129,10 @@ final class Commands {
                         settings(servers, 5_000)));
         examples.put("command-acknowledge", new Acknowledge("orders", IPV6.address()));
         examples.put("command-declare-cluster", new Command.DeclareCluster("orders"));
+        examples.put(
+                "command-begin-rebuild",
+                new Command.BeginRebuild("orders", IPV4.address(), IPV6.address(), PLAN, 1_700_000_000_000L));
+        examples.put("command-abort-rebuild", new Command.AbortRebuild("orders", IPV4.address(), 1_700_000_000_000L));
         examples.put("command-rejoin", new Command.Rejoin("orders", IPV6.address(), IPV4.address()));
         examples.put("command-declare-stopped", new Command.DeclareStopped("orders", IPV6.address()));
         examples.put(
@@ -196,7 +215,8 @@ final class Commands {
                         number,
                         number % 3 == 0,
                         servers,
-                        new FailoverPolicy.Timing(number + 1, number + 2)),
+                        new FailoverPolicy.Timing(number + 1, number + 2),
+                        true),
                 new Placement(dataCentres, servers, true));
     }
 
@@ -254,6 +274,12 @@ final class Commands {
                         text,
                         text,
                         List.of(new Step(number, Step.Type.STARTED, text))));
+        Arbitrary<Rebuild.Plan> plans = Combinators.combine(
+                        addresses(),
+                        Arbitraries.of(Rebuild.Method.values()),
+                        Arbitraries.of(true, false),
+                        Arbitraries.integers())
+                .as(Rebuild.Plan::new);
         Arbitrary<RoleState> roles = Combinators.combine(
                         reparents,
                         Arbitraries.of(RoleState.Protection.values()),
@@ -261,7 +287,9 @@ final class Commands {
                 .as((each, protection, flags) -> new RoleState(
                         each.id(),
                         protection,
-                        Map.of(each.from(), new RoleState.Server(each.reason(), flags, each.earlierMasters()))));
+                        Map.of(
+                                each.from(),
+                                new RoleState.Server(each.reason(), flags, each.earlierMasters(), "", "", null))));
         return Map.ofEntries(
                 Map.entry(
                         Pause.class,
@@ -299,6 +327,14 @@ final class Commands {
                                 .as((number, gtids) -> new Command.RecordLoss(
                                         number, new MeasuredLoss(gtids, number, number % 2 == 0)))),
                 Map.entry(Command.DeclareCluster.class, names().map(Command.DeclareCluster::new)),
+                Map.entry(
+                        Command.BeginRebuild.class,
+                        Combinators.combine(names(), addresses(), addresses(), plans, Arbitraries.longs())
+                                .as(Command.BeginRebuild::new)),
+                Map.entry(
+                        Command.AbortRebuild.class,
+                        Combinators.combine(names(), addresses(), Arbitraries.longs())
+                                .as(Command.AbortRebuild::new)),
                 Map.entry(
                         Command.Rejoin.class,
                         Combinators.combine(names(), addresses(), addresses()).as(Command.Rejoin::new)),

@@ -21,6 +21,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
 
+    private static final Pattern PATCH = Pattern.compile("\\d+\\.\\d+\\.(\\d{1,9})");
+
     /** Counts the statements that change accounts, including replicated ones. Needs no privilege. */
     static final String ACCOUNT_STATEMENTS =
             "show global status where variable_name regexp '^Com_((create|alter|rename|drop)_user|set_password|grant|revoke|revoke_all)$'";
@@ -106,6 +108,30 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     /** Whether semi-sync needs plugins that are not loaded by default. */
     public abstract boolean needsSemiSyncPlugins();
+
+    /**
+     * Whether a physical copy of the donor runs on this server: both must be of one release series. Before 8.0.37, a clone even needs the same patch
+     * release (MySQL manual, "Clone Plugin Limitations").
+     */
+    public boolean acceptsCopyOf(Flavor donor, boolean isClone) {
+        boolean needsSamePatch = isClone && version().equals("8.0") && Math.min(patch(), donor.patch()) < 37;
+        return product().equals(donor.product())
+                && version().equals(donor.version())
+                && (!needsSamePatch || patch() == donor.patch());
+    }
+
+    private int patch() {
+        Matcher found = PATCH.matcher(fullVersion);
+        return found.lookingAt() ? Integer.parseInt(found.group(1)) : 0;
+    }
+
+    /** Product and version, such as {@code MySQL 8.4.2}. */
+    public String release() {
+        return product() + " " + version() + "." + patch();
+    }
+
+    /** Whether the product has a clone plugin. */
+    public abstract boolean supportsClone();
 
     // ---- names
 

@@ -84,6 +84,18 @@ public final class GtidSet {
         return new GtidSet(both, null);
     }
 
+    /** The transactions that are in both sets. */
+    public GtidSet intersection(GtidSet other) {
+        return subtract(subtract(other));
+    }
+
+    /** The last transaction of each origin. */
+    GtidSet lastOfEachOrigin() {
+        Map<String, List<long[]>> ends = new HashMap<>(origins());
+        ends.replaceAll((origin, intervals) -> List.of(new long[] {last(intervals), last(intervals)}));
+        return new GtidSet(ends, null);
+    }
+
     /** The transactions that originated on the server with this id. */
     public GtidSet of(String id) {
         Map<String, List<long[]>> some = new HashMap<>(origins());

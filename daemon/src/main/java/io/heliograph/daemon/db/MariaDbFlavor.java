@@ -86,6 +86,11 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public boolean supportsClone() {
+        return false;
+    }
+
+    @Override
     public boolean needsSemiSyncPlugins() {
         return false;
     }

@@ -93,6 +93,11 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public boolean supportsClone() {
+        return true;
+    }
+
+    @Override
     public boolean needsSemiSyncPlugins() {
         return true;
     }

@@ -38,6 +38,9 @@ public sealed interface Operation<T> {
 
     record StartApplier() implements Operation<Boolean> {}
 
+    /** Kills the connection that any leader has opened for a clone into this server, and succeeds once that connection has ended. */
+    record StopClone() implements Operation<Boolean> {}
+
     /**
      * Removes the replication source, enables semi-sync as a master, and makes the server writable.
      *

@@ -76,6 +76,9 @@ public record ServerStatus(
 
     public static final String CLOCK = "clock";
 
+    /** The key in {@link #settings} for a counter that is 0 until this process has written a transaction to its binary log. */
+    public static final String BINLOG_WRITES = "binlog_writes";
+
     /**
      * Clients whose writes hang on a reachable server.
      *
@@ -521,6 +524,40 @@ public record ServerStatus(
         GtidSet had = position.union(history).union(seenEarlier);
         GtidSet missing = had.subtract(master.executed()).subtract(had.of(master.id));
         return history.isEmpty() ? missing : missing.inSequenceAfter(had.subtract(missing));
+    }
+
+    /** As {@link #retrieved}, with the transactions that MariaDB's position has superseded. */
+    public GtidSet allTransactions() {
+        return GtidSet.parse(retrieved().union(history).toString());
+    }
+
+    /**
+     * The transactions that would be lost if this server were erased. On MariaDB, not every number in that set need exist.
+     *
+     * @param wasMaster whether the master descends from this server. It then has the transactions of earlier masters, even if it was restored from
+     *     a backup that does not list them
+     */
+    public GtidSet uniqueComparedTo(ServerStatus master, boolean wasMaster) {
+        GtidSet unique = allTransactions().subtract(master.executed());
+        return wasMaster && !history.isEmpty()
+                ? unique.notBefore(everOriginated().subtract(unique))
+                : unique;
+    }
+
+    /**
+     * Those of its {@link #uniqueComparedTo unique} transactions that certainly exist. MariaDB's origins share the sequence numbers of their domain, so
+     * these are the last one of each origin, and the numbers after the last transaction that it shares with the master.
+     */
+    public GtidSet certainPartOf(GtidSet unique) {
+        GtidSet shared = allTransactions().subtract(unique);
+        return history.isEmpty()
+                ? unique
+                : unique.notBefore(shared).inSequenceAfter(shared).union(unique.lastOfEachOrigin());
+    }
+
+    /** Whether this process has written to its binary log, or does not say. */
+    public boolean mayHaveWrittenSinceStart() {
+        return !"0".equals(settings.get(BINLOG_WRITES));
     }
 
     /** {@link Sign#NONE} in a status that another node has probed. */

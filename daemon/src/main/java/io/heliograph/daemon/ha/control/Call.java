@@ -2,14 +2,19 @@ package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.SaveResult;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -90,4 +95,20 @@ public sealed interface Call<R> {
             HostPort oldMaster,
             @Nullable HostPort newMaster)
             implements Call<String> {}
+
+    /** Inspects the recipient or a donor of a rebuild. Takes no lock. */
+    record ReadCopyFacts(String alias, HostPort server) implements Call<Outcome<CopyFacts>> {}
+
+    /** Runs the {@code pre-rebuild} hook, without a timeout. */
+    record SaveErrant(RebuildJob job) implements Call<SaveResult> {}
+
+    /**
+     * Erases a server, and copies the donor into it, without a timeout. A clone has a connection and a lock of its own. With that lock, it passes
+     * a Raft barrier, asks {@link RebuildJob#mayErase}, and compares the server with its {@link Rebuild.Erasure}. A hook starts after the barrier and
+     * that question, and does the comparison itself.
+     */
+    record Copy(RebuildJob job) implements Call<CopyResult> {}
+
+    /** Returns the last progress that the running {@code rebuild} hook has printed. */
+    record ReadHookProgress(RebuildJob job) implements Call<Rebuild.Progress> {}
 }

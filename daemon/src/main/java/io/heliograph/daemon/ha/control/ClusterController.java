@@ -173,7 +173,7 @@ final class ClusterController {
         this.settings = settings;
         this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
-        this.reconciler = new Reconciler(alias, context, loop);
+        this.reconciler = new Reconciler(alias, context, loop, settings.hooks());
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning, settings.dataCentre());
     }
 
@@ -263,6 +263,7 @@ final class ClusterController {
             return;
         }
         hookSlot.killIfObsolete();
+        reconciler.cancelObsoleteJobs();
         if (loop.isRunning() && !Objects.equals(before, guard)) {
             loop.hurry();
         }
@@ -309,6 +310,7 @@ final class ClusterController {
     void close() {
         loop.stop();
         hookSlot.killIfObsolete();
+        reconciler.cancelObsoleteJobs();
         execution = null;
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.control;
 
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -41,4 +42,7 @@ public sealed interface Effect {
 
     /** Kills the cluster's running hook. Its {@link Call.RunHook} still completes. */
     record KillHook(String alias) implements Effect {}
+
+    /** Kills the job's hook, or closes the connection of its clone. Its call then completes. */
+    record CancelRebuildJob(RebuildJob job) implements Effect {}
 }

@@ -20,6 +20,7 @@ import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
@@ -373,6 +374,7 @@ final class Monitor {
         long freshMillis = Math.min(ClusterView.FRESH.minus(waited).toMillis(), revisionMillis);
         ClusterView view = ClusterView.merge(
                         cluster.monitoring().orElseThrow().servers(), reports, freshMillis, context.voters())
+                .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElse(null);
         boolean isMasterDead = false;
         if (cluster.isDemoting()) {
@@ -427,6 +429,7 @@ final class Monitor {
         cluster.roles().all(RoleState.Flag.REPLACED).stream()
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
+        cluster.roles().restartingWithCopy().forEach(known::remove);
         Verdict verdict = diagnose(progress, before, known, view);
         progress.set(Diagnosis.of(
                 cluster,

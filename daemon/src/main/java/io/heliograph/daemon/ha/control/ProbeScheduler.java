@@ -19,6 +19,7 @@ import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -623,6 +624,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         long freshMillis = Duration.ofNanos(3 * replicaIntervalNanos).toMillis();
         ClusterView view = ClusterView.merge(
                         cluster.monitoring().orElseThrow().servers(), List.of(report), freshMillis, 1)
+                .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseThrow();
         HostPort master = cluster.master().address();
         Verdict verdict = PromotionDetector.decide(master, tracked.known, Set.of(), view);

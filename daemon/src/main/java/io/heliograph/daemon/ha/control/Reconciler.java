@@ -1,13 +1,16 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Action;
@@ -20,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +45,9 @@ final class Reconciler {
     private final String alias;
     private final Context context;
     private final AdminLoop loop;
+    private final Set<Hook> hooks;
     private final RoleMemory memory = new RoleMemory();
+    private final RebuildJobs rebuildJobs;
 
     /** The operations of the last round. */
     private List<Action.Run> lastRuns = List.of();
@@ -52,10 +58,17 @@ final class Reconciler {
     private final Map<HostPort, Moment> nextEventsRead = new HashMap<>();
     private @Nullable Scope scope;
 
-    Reconciler(String alias, Context context, AdminLoop loop) {
+    Reconciler(String alias, Context context, AdminLoop loop, Set<Hook> hooks) {
         this.alias = alias;
         this.context = context;
         this.loop = loop;
+        this.hooks = hooks;
+        this.rebuildJobs = new RebuildJobs(alias, context, memory.rebuilds(), loop::hurry);
+    }
+
+    /** See {@link RebuildJobs#cancelObsolete}. */
+    void cancelObsoleteJobs() {
+        rebuildJobs.cancelObsolete();
     }
 
     RoleMemory memory() {
@@ -89,13 +102,20 @@ final class Reconciler {
     /** Returns the rules for one round of locked reads. */
     Roles begin(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes) {
         enter(cluster);
+        cancelObsoleteJobs();
         memory.observeRound(cluster, reads, probes, context.now());
         return roles(cluster, reads.value(), probes);
     }
 
     private Roles roles(RegisteredCluster cluster, ClusterView view, ClusterView probes) {
         memory.setAnyNodeCutOff(context.isAnyNodeCutOff());
-        return new Roles(cluster, view, probes, memory, context.state().pausedUntil(cluster), context.now());
+        return new Roles(
+                cluster,
+                view,
+                probes,
+                memory,
+                new Roles.Leader(context.state(), context.leaderTerm(), hooks),
+                context.now());
     }
 
     private void enter(RegisteredCluster cluster) {
@@ -170,6 +190,8 @@ final class Reconciler {
                     memory.purged().completed(read, result);
                     loop.hurry();
                 });
+            } else {
+                rebuildJobs.perform(action);
             }
         }
         return false;
@@ -218,6 +240,11 @@ final class Reconciler {
     private void logChanges(RegisteredCluster cluster, RoleState next) {
         RoleState before = cluster.roles();
         HostPort master = cluster.master().address();
+        cluster.monitoring()
+                .orElseThrow()
+                .servers()
+                .forEach(server -> logRebuild(
+                        server, before.of(server).rebuild(), next.of(server).rebuild()));
         if (!before.members().equals(next.members())) {
             context.log(
                     Level.INFO,
@@ -246,6 +273,17 @@ final class Reconciler {
                                 case RELEASING_COMMITS -> "commits on " + master
                                         + " hang although the replicas have them; disconnecting its clients";
                             });
+        }
+    }
+
+    private void logRebuild(HostPort server, @Nullable Rebuild before, @Nullable Rebuild next) {
+        for (Step step : next == null ? List.<Step>of() : next.timeline()) {
+            if (before == null || !before.timeline().contains(step)) {
+                context.log(
+                        step.type() == Step.Type.FAILED ? Level.WARN : Level.INFO,
+                        "Rebuild of " + server + " in " + alias + ", "
+                                + step.type().text() + ": " + step.text());
+            }
         }
     }
 }

@@ -36,7 +36,7 @@ public final class Advice {
         String accept = "check its data; to accept it, run " + Commands.acceptServer(alias, server);
         return switch (condition) {
             case NONE -> "";
-            case SWITCHOVER_RUNNING, FAILOVER_RUNNING -> "wait for it to complete";
+            case SWITCHOVER_RUNNING, FAILOVER_RUNNING, REBUILD_RUNNING -> "wait for it to complete";
             case DEAD_MASTER -> "make sure that the master is down or fenced, then promote a replica";
             case MASTER_IN_MAINTENANCE -> "there is no automatic failover until the maintenance ends; end it with "
                     + Commands.endMaintenance(server);
@@ -57,10 +57,12 @@ public final class Advice {
             case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;
             case REPLICATION_STOPPED -> "start or repair its replication; until then, the replica cannot be promoted";
             case REPLICA_LAGGING -> "find out why its applier is slow";
-            case ERRANT_TRANSACTIONS -> "save them with mysqlbinlog or mariadb-binlog, then rebuild the server and rejoin it; or remove it with "
-                    + remove;
+            case ERRANT_TRANSACTIONS -> "replace its data with " + Commands.rebuild(alias, server)
+                    + "; or remove it with " + remove;
+            case REBUILD_BLOCKED -> "remove the cause, or end the rebuild with " + Commands.abortRebuild(alias, server);
+            case REBUILD_FAILED -> "remove the cause, and run " + Commands.rebuild(alias, server);
             case PURGED_TRANSACTIONS -> "do not repoint it; the leader does that when its applier has got that far. If neither its relay log nor its"
-                    + " source has them, rebuild it";
+                    + " source has them, run " + Commands.rebuild(alias, server);
             case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
                     + " stopped if it dies";
             case IDENTITY_CHANGED -> accept;

@@ -115,6 +115,14 @@ public final class Commands {
         return "heliograph rejoin " + alias + " " + server;
     }
 
+    public static String rebuild(String alias, HostPort server) {
+        return "heliograph rebuild " + alias + " " + server;
+    }
+
+    public static String abortRebuild(String alias, HostPort server) {
+        return abort(alias) + " --server " + server;
+    }
+
     public static String makeReadOnly(HostPort server) {
         return mysql(server, "set global read_only = 1");
     }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reason why a switchover or failover cannot run.
+ * A reason why a switchover, failover or rebuild cannot run.
  *
  * @param server the server that it is about; null for the cluster
  * @param message the cause, one line for the operator
@@ -112,6 +112,15 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         REPLICATION_TEST_FAILED(false),
         /** Another replica needs transactions that the candidate has purged. Never blocks a failover. */
         PURGED_TRANSACTIONS(true),
+
+        // a rebuild
+        /** The server is being rebuilt, or is incomplete. */
+        OUT_OF_SERVICE(false),
+        /** The server is a master, a donor or the source of a replica, or the master needs its ACKs. */
+        SERVER_IN_USE(false),
+        NO_DONOR(false),
+        VERSION_MISMATCH(false),
+        MISSING_HOOK(false),
 
         // any server
         PROBE_FAILED(false),

@@ -28,12 +28,14 @@ import org.jspecify.annotations.Nullable;
  * @param servers by address, the monitored ones first and in the cluster's order; without the {@code aliases}
  * @param reachedByMajority servers that a majority of the nodes has probed successfully; empty unless the basis is {@link Basis#MAJORITY}
  * @param aliases the addresses that lead to another of the servers, each with that server
+ * @param withheld what the servers in the states {@link State#OTHER_IDENTITY} and {@link State#OUT_OF_SERVICE} have really responded
  */
 public record ClusterView(
         Basis basis,
         Map<HostPort, ProbeResult> servers,
         Set<HostPort> reachedByMajority,
-        Map<HostPort, HostPort> aliases) {
+        Map<HostPort, HostPort> aliases,
+        Map<HostPort, ProbeResult> withheld) {
 
     /** Where the results come from. */
     public enum Basis {
@@ -57,7 +59,7 @@ public record ClusterView(
      * @param results may include those of {@link ProbeResult#alias}
      */
     public static ClusterView of(Basis basis, Collection<HostPort> monitored, Map<HostPort, ProbeResult> results) {
-        ClusterView view = new ClusterView(basis, new LinkedHashMap<>(), Set.of(), new HashMap<>());
+        ClusterView view = new ClusterView(basis, new LinkedHashMap<>(), Set.of(), new HashMap<>(), Map.of());
         Stream.concat(monitored.stream(), results.keySet().stream()).forEach(server -> {
             ProbeResult result = results.getOrDefault(server, ProbeResult.NOT_PROBED);
             if (result.isAlias()) {
@@ -89,7 +91,8 @@ public record ClusterView(
         }
         Set<HostPort> addresses = new LinkedHashSet<>(monitored);
         reports.forEach(report -> addresses.addAll(report.keySet()));
-        ClusterView view = new ClusterView(Basis.MAJORITY, new LinkedHashMap<>(), new HashSet<>(), new HashMap<>());
+        ClusterView view =
+                new ClusterView(Basis.MAJORITY, new LinkedHashMap<>(), new HashSet<>(), new HashMap<>(), Map.of());
         for (HostPort server : addresses) {
             List<ProbeResult> all = reports.stream()
                     .flatMap(report -> Stream.ofNullable(report.get(server)))
@@ -149,13 +152,29 @@ public record ClusterView(
     public ClusterView map(BiFunction<HostPort, ProbeResult, ProbeResult> change) {
         Map<HostPort, ProbeResult> changed = new LinkedHashMap<>(servers);
         changed.replaceAll(change);
-        return new ClusterView(basis, changed, reachedByMajority, aliases);
+        return new ClusterView(basis, changed, reachedByMajority, aliases, withheld);
+    }
+
+    /** Returns a copy in which a server has only this state, and only {@link #actual} has its response. */
+    public ClusterView withholding(HostPort server, State state, String note) {
+        Map<HostPort, ProbeResult> shown = new LinkedHashMap<>(servers);
+        shown.put(server, ProbeResult.without(state, note));
+        Map<HostPort, ProbeResult> responses = new HashMap<>(withheld);
+        responses.put(server, actual(server));
+        Map<HostPort, HostPort> otherAliases = new HashMap<>(aliases);
+        otherAliases.remove(server);
+        return new ClusterView(basis, shown, reachedByMajority, otherAliases, responses);
+    }
+
+    /** As {@link #get}, even for a server whose response is withheld. */
+    public ProbeResult actual(HostPort server) {
+        return withheld.getOrDefault(server, get(server));
     }
 
     /** Returns a copy that also knows these aliases, each with the server that it leads to. */
     public ClusterView withAliases(Map<HostPort, HostPort> more) {
-        ClusterView view =
-                new ClusterView(basis, new LinkedHashMap<>(servers), reachedByMajority, new HashMap<>(aliases));
+        ClusterView view = new ClusterView(
+                basis, new LinkedHashMap<>(servers), reachedByMajority, new HashMap<>(aliases), withheld);
         view.servers.keySet().removeAll(more.keySet());
         view.aliases.putAll(more);
         return view;

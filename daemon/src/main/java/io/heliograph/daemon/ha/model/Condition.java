@@ -30,6 +30,9 @@ public enum Condition {
     ERRANT_TRANSACTIONS(Severity.WARNING, "a server has transactions that the master lacks"),
     PURGED_TRANSACTIONS(
             Severity.WARNING, "a replica needs transactions that the master has purged from its binary log"),
+    REBUILD_RUNNING(Severity.WARNING, "a server is being rebuilt"),
+    REBUILD_BLOCKED(Severity.WARNING, "the rebuild of a server cannot continue"),
+    REBUILD_FAILED(Severity.WARNING, "the rebuild of a server has failed, or was aborted"),
     ACKS_AT_STARTUP(
             Severity.WARNING, "a replica sends semi-sync ACKs from its start, before the leader has admitted it"),
     IDENTITY_CHANGED(Severity.CRITICAL, "a different server responds at a known address"),

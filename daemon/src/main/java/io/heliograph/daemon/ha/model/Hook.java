@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.model;
 
 import java.util.Locale;
 
-/** The points of a switchover or failover at which the leader runs a program of the operator's, in order. */
+/** The points of a switchover, failover or rebuild at which the leader runs a program of the operator's, in order. */
 public enum Hook {
     /** Before any demotion. It may veto, unless the reparent is forced. */
     PRE_FAILOVER,
@@ -11,7 +11,11 @@ public enum Hook {
     /** After the old master is fenced, and before the candidate is published. */
     PRE_PROMOTE,
     /** After a master has become writable, even the old one. It cannot veto. */
-    POST_PROMOTE;
+    POST_PROMOTE,
+    /** Saves the errant transactions of a server before it is erased. */
+    PRE_REBUILD,
+    /** Replaces a server's data by a copy. */
+    REBUILD;
 
     /** The name in kebab case, as in the configuration. */
     public String text() {

@@ -47,7 +47,9 @@ public record ProbeResult(
         /** Too few nodes have probed the server recently. */
         NOT_PROBED,
         /** A different server responded, or one that has lost its data. No statement may run on it. Only direct reads check this. */
-        OTHER_IDENTITY
+        OTHER_IDENTITY,
+        /** A rebuild may erase it, or has. Whatever it responds, only the rules of the rebuild may rely on that. */
+        OUT_OF_SERVICE
     }
 
     /** Source of a PostgreSQL standby whose WAL receiver is disconnected, and so reports no source. */
@@ -97,7 +99,7 @@ public record ProbeResult(
             case REACHABLE -> Outcome.ok(server);
             case UNREACHABLE -> Outcome.failed(Outcome.State.UNREACHABLE, note);
             case REFUSING -> Outcome.failed(Outcome.State.REFUSED, note);
-            case FAILED, OTHER_IDENTITY -> Outcome.failed(Outcome.State.ERROR, note);
+            case FAILED, OTHER_IDENTITY, OUT_OF_SERVICE -> Outcome.failed(Outcome.State.ERROR, note);
             case NOT_PROBED -> Outcome.failed(Outcome.State.NOT_SENT, note);
         };
     }

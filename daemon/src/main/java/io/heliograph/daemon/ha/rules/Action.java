@@ -6,6 +6,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,14 @@ public sealed interface Action {
 
     /** Empties the keys, which a failover postpones while a hook may veto it. */
     record BlankKeys() implements Action {}
+
+    /** Inspects the recipient or a donor of a rebuild, unless that read is running. */
+    record ReadCopyFacts(HostPort server) implements Action {}
+
+    /** Starts a job, unless the server has one. */
+    record StartRebuildJob(RebuildJob job) implements Action {}
+
+    record ReadHookProgress(RebuildJob job) implements Action {}
 
     record Wait(Blocker blocker) implements Action {}
 }

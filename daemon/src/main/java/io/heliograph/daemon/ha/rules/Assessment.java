@@ -162,7 +162,7 @@ public record Assessment(
     }
 
     /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
-    private static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+    static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
         boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
         return pausedUntil <= millis
                 ? Optional.empty()
@@ -374,7 +374,9 @@ public record Assessment(
         List<HostPort> counted = replicas()
                 .filter(server -> at(server).isReachable()
                         ? isDirectOrDetached(server)
-                        : !cluster.isInMaintenance(server, millis) && !wasDownBefore(server))
+                        : !cluster.isInMaintenance(server, millis)
+                                && !cluster.roles().isOutOfService(server)
+                                && !wasDownBefore(server))
                 .toList();
         List<HostPort> vanished =
                 counted.stream().filter(server -> !at(server).isReachable()).toList();

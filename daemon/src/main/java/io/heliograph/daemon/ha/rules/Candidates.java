@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -244,6 +245,7 @@ public final class Candidates {
     static List<HostPort> allowedBySettings(RegisteredCluster cluster, long millis) {
         return replicasOf(cluster)
                 .filter(server -> !cluster.policy().noPromote().contains(server)
+                        && !cluster.roles().isOutOfService(server)
                         && !cluster.isInMaintenance(server, millis)
                         && !isInOtherDataCentre(cluster, server))
                 .toList();
@@ -282,7 +284,8 @@ public final class Candidates {
 
     /** The reachable replicas that can have transactions of the master, even if they are excluded. */
     List<HostPort> belowMaster() {
-        return matching(each -> view.isReachable(each.server()) && !each.has(Kind.WRONG_SOURCE));
+        return matching(each ->
+                view.isReachable(each.server()) && !each.has(Kind.WRONG_SOURCE) && !each.has(Kind.OUT_OF_SERVICE));
     }
 
     /** Whether a server is a candidate or a donor. */
@@ -292,7 +295,14 @@ public final class Candidates {
 
     /** Whether {@code failover --force} accepts a server that the operator names. Otherwise its relay log is of no use. */
     boolean canBeForced(HostPort server) {
-        return hasUsableRelayLog(view.get(server));
+        return hasUsableRelayLog(view.get(server)) && !has(server, Kind.OUT_OF_SERVICE);
+    }
+
+    /** Whether a replica may be the donor of a rebuild. */
+    boolean canBeCopied(HostPort server) {
+        return canPassOn(server)
+                && !has(server, Kind.DUPLICATE_SERVER_ID)
+                && !cluster.roles().isOutOfService(server);
     }
 
     /** Whether a server applies all that it receives, at once, and writes it to its own binary log. */
@@ -369,8 +379,16 @@ public final class Candidates {
     // ---- the rules
 
     private Candidate evaluate(HostPort server) {
+        String outOfService = RebuildText.outOfService(cluster.roles(), server);
+        if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+            return new Candidate(server, List.of(new Blocker(Kind.OUT_OF_SERVICE, outOfService)), Condition.NONE);
+        }
         List<Fault> faults = faults(server);
         List<Blocker> blockers = new ArrayList<>(restrictionsOfServer(server));
+        if (cluster.roles().isOutOfService(server)) {
+            // until it has left the semi-sync set, a failover may need its transactions
+            blockers.add(new Blocker(Kind.NO_PROMOTE, outOfService));
+        }
         faults.forEach(fault -> blockers.add(fault.blocker()));
         blockers.addAll(restrictionsOfRequest(server));
         blockers.removeIf(blocker -> isOverridden(blocker.kind(), server));
@@ -462,6 +480,7 @@ public final class Candidates {
             case FAILED -> new Fault(
                     Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.REPLICA_PROBE_FAILED);
             case OTHER_IDENTITY -> new Fault(Kind.IDENTITY_CHANGED, ServerClauses.IDENTITY_CHANGED, Condition.NONE);
+            case OUT_OF_SERVICE -> new Fault(Kind.OUT_OF_SERVICE, probe.note(), Condition.NONE);
             case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, ServerClauses.NOT_PROBED_YET, Condition.NONE);
         };
     }
@@ -544,6 +563,11 @@ public final class Candidates {
                     Kind.ERRANT_TRANSACTIONS,
                     ServerClauses.errantWithRemedy(probe.errant()),
                     Condition.ERRANT_TRANSACTIONS));
+        }
+        GtidSet erased = ErrantTransactions.erasedElsewhere(cluster.roles(), server, probe.server());
+        if (!erased.isEmpty()) {
+            return Optional.of(new Fault(
+                    Kind.ERRANT_TRANSACTIONS, RebuildText.holdsErased(erased), Condition.ERRANT_TRANSACTIONS));
         }
         GtidSet missing = ErrantTransactions.missingOnMaster(cluster, server, view);
         if (!missing.isEmpty() || (probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT))) {

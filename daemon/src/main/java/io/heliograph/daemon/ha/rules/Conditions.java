@@ -1,11 +1,13 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -77,10 +79,15 @@ public record Conditions(
         }
         List<ActiveCondition> all = new ArrayList<>();
         List<HostPort> postponed = cluster.roles().all(RoleState.Flag.NEEDS_PURGED);
-        postponed.forEach(server -> all.add(needsPurged(server)));
+        cluster.monitoring().orElseThrow().servers().forEach(server -> ofRebuild(server)
+                .ifPresent(all::add));
+        postponed.stream()
+                .filter(server -> !cluster.roles().isOutOfService(server))
+                .forEach(server -> all.add(needsPurged(server)));
         if (isDiagnosisCurrent()) {
             diagnosis.ofReplicas().stream()
-                    .map(fault -> withoutHarmfulAdvice(fault, postponed))
+                    .filter(fault -> !isExplainedByRebuild(fault))
+                    .map(fault -> withAutoRebuild(withoutHarmfulAdvice(fault, postponed)))
                     .forEach(all::add);
         }
 
@@ -113,6 +120,57 @@ public record Conditions(
         return fault.kind() == Condition.REPLICATION_STOPPED
                         && postponed.stream().anyMatch(server -> server.equals(fault.server()))
                 ? new ActiveCondition(fault.kind(), fault.server(), ConditionText.onlyTheApplier(fault.message()), "")
+                : fault;
+    }
+
+    // ---- rebuilds
+
+    /** The operator who has started a rebuild learns of a failure that has erased nothing from the command. */
+    private Optional<ActiveCondition> ofRebuild(HostPort server) {
+        RoleState roles = cluster.roles();
+        Rebuild rebuild = roles.of(server).rebuild();
+        if (rebuild == null || rebuild.phase() == Rebuild.Phase.COMPLETED) {
+            return Optional.empty();
+        } else if (rebuild.isRunning()) {
+            Reparent.Wait wait = rebuild.waitingFor();
+            return Optional.of(
+                    wait == null
+                            ? new ActiveCondition(
+                                    Condition.REBUILD_RUNNING, server, RebuildText.running(server, rebuild), "")
+                            : new ActiveCondition(
+                                    Condition.REBUILD_BLOCKED,
+                                    server,
+                                    RebuildText.blocked(server, wait.message()),
+                                    wait.command()));
+        }
+        boolean isIncomplete = roles.has(server, RoleState.Flag.INCOMPLETE);
+        String message = RebuildText.failed(
+                server,
+                isIncomplete,
+                rebuild.lastStep().text(),
+                Advice.text(Condition.REBUILD_FAILED, cluster.alias(), server));
+        return Optional.of(new ActiveCondition(Condition.REBUILD_FAILED, server, message, ""))
+                .filter(failed ->
+                        isIncomplete || (rebuild.plan().isAutomatic() && roles.has(server, RoleState.Flag.REPLACED)));
+    }
+
+    private boolean isExplainedByRebuild(ActiveCondition fault) {
+        return fault.server() != null
+                && cluster.roles().isOutOfService(fault.server())
+                && fault.kind() != Condition.SPLIT_BRAIN
+                && fault.kind() != Condition.WRITABLE_REPLICA;
+    }
+
+    /** An operator who has turned automatic rebuild on needs to know whether to wait for it. */
+    private ActiveCondition withAutoRebuild(ActiveCondition fault) {
+        HostPort server = fault.server();
+        if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
+            return fault;
+        } else if (!cluster.roles().has(server, RoleState.Flag.NO_ACKNOWLEDGED_LOSS)) {
+            return fault.withMessage(fault.message() + RebuildText.NOT_AUTOMATIC);
+        }
+        return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
+                ? fault.withMessage(fault.message() + RebuildText.AUTOMATIC_IS_PENDING)
                 : fault;
     }
 

@@ -186,7 +186,8 @@ public record Diagnosis(
         GtidSet errant = former.executed()
                 .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
                 .subtract(current.executed())
-                .subtract(former.executed().of(current.id())); // received since the master's last probe
+                .subtract(former.executed().of(current.id())) // received since the master's last probe
+                .union(ErrantTransactions.erasedElsewhere(cluster.roles(), server, former));
         boolean isKnown = !errant.isEmpty() && view.isReachable(master);
         // a receiver that has lost the master says nothing about errant transactions
         boolean hasRejoined = view.rootOf(server).equals(master)

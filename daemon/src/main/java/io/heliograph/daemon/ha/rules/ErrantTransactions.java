@@ -123,7 +123,9 @@ public final class ErrantTransactions {
 
     /** The transactions that a former master has lost, in a crash or a restore, and then skipped as a replica because they have its {@code server_id}. */
     static GtidSet skipped(RegisteredCluster cluster, ProbeResult replica, ClusterView view) {
-        return replica.server().history().isEmpty() ? gaps(cluster, replica) : ownMissing(replica.server(), view);
+        return replica.server().history().isEmpty()
+                ? gaps(cluster, replica)
+                : ownMissing(cluster.roles(), replica.server(), view);
     }
 
     /**
@@ -148,14 +150,21 @@ public final class ErrantTransactions {
     }
 
     /** For MariaDB, whose position does not show a gap. */
-    private static GtidSet ownMissing(ServerStatus status, ClusterView view) {
+    private static GtidSet ownMissing(RoleState roles, ServerStatus status, ClusterView view) {
         boolean hasReplicatedSince = !status.sources().isEmpty()
                 && status.originated().isEmpty()
                 && !status.everOriginated().isEmpty();
         return !hasReplicatedSince
                 ? GtidSet.NONE
-                : view.results()
-                        .map(other -> status.ownMissingFrom(other.server()))
+                : view.reachable().stream()
+                        .map(other -> status.ownMissingFrom(view.get(other).server())
+                                .subtract(GtidSet.parse(roles.of(other).erasedGtids())))
                         .reduce(GtidSet.NONE, GtidSet::union);
+    }
+
+    /** Those of a server's {@link RoleState.Server#erasedGtids} that it has. */
+    static GtidSet erasedElsewhere(RoleState roles, HostPort server, ServerStatus status) {
+        GtidSet erased = GtidSet.parse(roles.of(server).erasedGtids());
+        return erased.isEmpty() ? erased : erased.intersection(status.allTransactions());
     }
 }

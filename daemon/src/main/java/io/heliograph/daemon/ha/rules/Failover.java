@@ -495,7 +495,7 @@ final class Failover {
         boolean isReceived = mayLoseData()
                 ? isWithinLossLimit(server)
                 : reachableReplicas()
-                        .filter(other -> !isErrantNonMember(other))
+                        .filter(other -> !isErrantNonMember(other) && !Replicas.isOutOfServiceNonMember(cluster, other))
                         .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
         return isDrainedOrProgressing && isReceived;
     }

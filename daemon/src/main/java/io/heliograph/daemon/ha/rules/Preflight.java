@@ -10,6 +10,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -68,6 +69,7 @@ public final class Preflight {
         this.from = cluster.master().address();
         this.statuses = Outcome.successes(outcomes);
         this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes, probedMaster);
+        statuses.keySet().removeIf(server -> Replicas.isOutOfServiceNonMember(cluster, server));
         this.candidates = candidatesFor(request.withCandidate(null));
         this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
         check(candidate);
@@ -158,7 +160,7 @@ public final class Preflight {
     private void checkMasterForSwitchover() {
         ServerStatus.BlockedWrites blocked = blockedWrites();
         if (outcome(from).state() == Outcome.State.ERROR) {
-            blockProbeFailed(from);
+            blockWithoutStatus(from);
         } else if (!statuses.containsKey(from)) {
             block(
                     Kind.MASTER_UNREACHABLE,
@@ -194,7 +196,7 @@ public final class Preflight {
         } else if (!monitored.contains(to)) {
             block(Kind.INVALID_CANDIDATE, PreflightText.unmonitored(to));
         } else if (!statuses.containsKey(to)) {
-            blockProbeFailed(to);
+            blockWithoutStatus(to);
         } else {
             candidatesFor(request.withCandidate(to)).get(to).ifPresent(this::checkReplica);
             statuses.forEach((other, its) -> {
@@ -208,7 +210,7 @@ public final class Preflight {
     private void checkReplica(Candidate replica) {
         HostPort server = replica.server();
         if (!statuses.containsKey(server)) {
-            blockProbeFailed(server);
+            blockWithoutStatus(server);
         } else if (view.isReachable(server)) {
             replica.blockers().forEach(each -> block(each.kind(), server, server + " " + each.message()));
         }
@@ -239,7 +241,10 @@ public final class Preflight {
      */
     public void checkPurged(GtidSet purged) {
         statuses.forEach((server, status) -> {
-            if (!server.equals(candidate) && !status.sources().isEmpty() && status.needsAnyOf(purged)) {
+            if (!server.equals(candidate)
+                    && !status.sources().isEmpty()
+                    && !cluster.roles().has(server, RoleState.Flag.ERRANT)
+                    && status.needsAnyOf(purged)) {
                 block(Kind.PURGED_TRANSACTIONS, server, PreflightText.needsPurged(server, candidate));
             }
         });
@@ -269,6 +274,9 @@ public final class Preflight {
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());
         for (HostPort server : monitored) {
+            if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+                continue;
+            }
             if (cluster.roles().has(server, RoleState.Flag.ERRANT) && hasNoLaterWrites(server)) {
                 continue; // no master has had its errant transactions since, and it keeps them
             }
@@ -363,7 +371,11 @@ public final class Preflight {
                 new Reparent.Baseline(
                         semiSync,
                         cluster.policy().maxDataLossMillis() > 0 || semiSync.timeoutMillis() < ServerStatus.DAY_MILLIS,
-                        request.isFailover() ? view.reachable() : List.of(),
+                        request.isFailover()
+                                ? view.reachable().stream()
+                                        .filter(statuses::containsKey)
+                                        .toList()
+                                : List.of(),
                         Replicas.runningReceivers(cluster, view),
                         Replicas.runningAppliers(view),
                         ""),
@@ -395,7 +407,11 @@ public final class Preflight {
         return statuses.getOrDefault(server, ServerStatus.UNKNOWN);
     }
 
-    private void blockProbeFailed(HostPort server) {
+    private void blockWithoutStatus(HostPort server) {
+        if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+            block(Kind.OUT_OF_SERVICE, server, server + " " + RebuildText.outOfService(cluster.roles(), server));
+            return;
+        }
         block(
                 outcome(server).cause() == Outcome.Cause.UNSUPPORTED_VERSION
                         ? Kind.UNSUPPORTED_VERSION

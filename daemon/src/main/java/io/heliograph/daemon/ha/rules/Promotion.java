@@ -162,7 +162,9 @@ final class Promotion {
     /** Empty for a server that this round has seen to replicate from the master. */
     private Optional<String> outcome(HostPort server) {
         ProbeResult replica = round.at(server);
-        if (cluster.roles().has(server, Flag.ERRANT)) {
+        if (cluster.roles().isOutOfService(server)) {
+            return Optional.of(TimelineText.OUT_OF_SERVICE);
+        } else if (cluster.roles().has(server, Flag.ERRANT)) {
             return Optional.of(TimelineText.NOT_REPOINTED_ERRANT);
         } else if (!replica.isReachable()) {
             return Optional.of(

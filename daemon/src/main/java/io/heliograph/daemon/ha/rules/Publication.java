@@ -6,8 +6,10 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
@@ -87,7 +89,11 @@ final class Publication {
                     .transactions(status)
                     .union(history.received().position().subtract(status.executed()))
                     .of(status.id());
-            if (master.equals(old)
+            if (master.equals(old) && Replicas.isOutOfServiceNonMember(cluster, server)) {
+                GtidSet received =
+                        round.view().actual(server).server().retrieved().of(status.id());
+                next = lost.isEmpty() && status.hasLogged(received) ? next : withDivergedRecipient(next, server);
+            } else if (master.equals(old)
                     && !lost.isEmpty()
                     && !round.isReachable(server)
                     && !round.view().isAlias(server)
@@ -100,15 +106,60 @@ final class Publication {
         return next;
     }
 
+    /** A failover does not wait for the transactions of a server that is being rebuilt. */
+    private RoleState withDivergedRecipient(RoleState state, HostPort server) {
+        return state.with(server, Flag.MAY_HAVE_DIVERGED)
+                .withEndedRebuild(server, round.step(Step.Type.FAILED, RebuildText.MASTER_HAS_LOST));
+    }
+
     /** Marks every address of the old master: a virtual one will lead to the new master, and the server then responds only at its own. */
     private RoleState withReplacedMaster(RoleState state) {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
+        boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
+        for (HostPort earlier : state.all(Flag.NO_ACKNOWLEDGED_LOSS)) {
+            // after any other change of master, it can have the only copy of acknowledged writes
+            next = next.set(
+                    earlier,
+                    !earlier.equals(master) && (isLossless || !reparent.isFailover()),
+                    Flag.NO_ACKNOWLEDGED_LOSS);
+        }
+        next = isLossless ? withUnacknowledgedOnRecipients(next) : next;
         for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
                 .toList()) {
             next = next.with(address, Flag.REPLACED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)
                     .set(address, !isReadOnly, Flag.UNFENCED)
-                    .withRun(address, runOfOldMaster());
+                    .withRun(address, runOfOldMaster())
+                    .set(address, isLossless, Flag.NO_ACKNOWLEDGED_LOSS);
+            // an earlier failure must not count against the automatic rebuild
+            next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
+        }
+        return next;
+    }
+
+    /** Whether the new master has every write that an application was told of, and the old one has not restarted unnoticed. */
+    private boolean isLosslessFailover() {
+        RoleState roles = cluster.roles();
+        boolean hasAskedMembers = reparent.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                || (reparent.kind() == Reparent.Kind.MANUAL_FAILOVER
+                        && roles.members().stream()
+                                .allMatch(member -> Replicas.isVerified(cluster, member, round.at(member))));
+        return hasAskedMembers
+                && roles.isProtected()
+                && runOfOldMaster().equals(roles.of(old).run());
+    }
+
+    /** A server that is catching up can have received commits that no member has. The next attempt of its rebuild may erase them. */
+    private RoleState withUnacknowledgedOnRecipients(RoleState state) {
+        RoleState next = state;
+        for (HostPort server : state.rebuilding()) {
+            ProbeResult copy = round.at(server);
+            if (!state.isHeldByRebuild(server)
+                    && copy.isReachable()
+                    && copy.errant().isEmpty()) {
+                next = next.with(server, Flag.NO_ACKNOWLEDGED_LOSS)
+                        .withFencedGtids(server, copy.server().allTransactions().toString());
+            }
         }
         return next;
     }
@@ -176,6 +227,7 @@ final class Publication {
     private boolean willAcknowledge(RoleState state, HostPort server) {
         ProbeResult replica = round.at(server);
         return replica.isReachable()
+                && !state.isOutOfService(server)
                 && state.has(server, Flag.REJOIN)
                 && state.has(server, Flag.START_RECEIVER)
                 && Replicas.contains(round.at(master), replica)

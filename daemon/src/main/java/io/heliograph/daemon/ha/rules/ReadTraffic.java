@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -32,6 +33,9 @@ public final class ReadTraffic {
         if (cluster.isInMaintenance(server, millis)) {
             return ConditionText.inMaintenance(
                     server, Blocker.until(cluster.restrictions().pausedUntil(server)));
+        }
+        if (cluster.roles().isOutOfService(server)) {
+            return ConditionText.unfitForReads(true, server, RebuildText.outOfService(cluster.roles(), server));
         }
         ClusterView view = ErrantTransactions.mark(cluster, probes);
         Candidates replicas = Candidates.forSwitchover(cluster, view, millis);

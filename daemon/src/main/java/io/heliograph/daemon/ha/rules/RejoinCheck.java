@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -31,6 +32,8 @@ public final class RejoinCheck {
         ServerStatus status = probe.server();
         if (server.equals(master)) {
             return blocker(Kind.INVALID_CANDIDATE, server, ServerClauses.IS_MASTER);
+        } else if (cluster.roles().isOutOfService(server)) {
+            return blocker(Kind.OUT_OF_SERVICE, server, RebuildText.cannotRejoin(cluster, server));
         } else if (cluster.isChangingMaster()) {
             return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));
         } else if (!view.get(master).writable()) {
@@ -57,7 +60,9 @@ public final class RejoinCheck {
                     server,
                     status.replicationBlockers().get(0));
         }
-        GtidSet errant = status.retrieved().subtract(view.get(master).server().executed());
+        GtidSet errant = status.retrieved()
+                .subtract(view.get(master).server().executed())
+                .union(ErrantTransactions.erasedElsewhere(cluster.roles(), server, status));
         return errant.isEmpty()
                 ? Optional.empty()
                 : blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));

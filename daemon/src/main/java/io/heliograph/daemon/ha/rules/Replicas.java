@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
@@ -9,6 +10,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -53,16 +55,21 @@ public final class Replicas {
             ServerStatus status = outcome.value();
             if (status == null) {
                 results.put(server, ProbeResult.failed(outcome));
-            } else if (hasChangedIdentity(cluster, server, statuses)) {
-                results.put(server, ProbeResult.without(ProbeResult.State.OTHER_IDENTITY, ""));
             } else {
                 results.put(server, names.observe(server, status));
             }
         }
-        if (probedMaster != null) {
-            results.computeIfPresent(cluster.master().address(), (master, read) -> read.with(probedMaster.history()));
+        ClusterView view = ClusterView.of(basis, servers, results);
+        for (HostPort server : statuses.keySet()) {
+            view = hasChangedIdentity(cluster, server, statuses)
+                    ? view.withholding(server, ProbeResult.State.OTHER_IDENTITY, "")
+                    : view;
         }
-        return ErrantTransactions.mark(cluster, ClusterView.of(basis, servers, results));
+        if (probedMaster != null) {
+            view = view.map((server, read) ->
+                    server.equals(cluster.master().address()) ? read.with(probedMaster.history()) : read);
+        }
+        return ErrantTransactions.mark(cluster, withoutRecipients(cluster, view));
     }
 
     /**
@@ -71,8 +78,38 @@ public final class Replicas {
      * @param probes the last result of each server that has one
      */
     public static ClusterView view(RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
-        return ClusterView.of(
-                ClusterView.Basis.OWN_PROBES, cluster.monitoring().orElseThrow().servers(), probes);
+        return withoutRecipients(
+                cluster,
+                ClusterView.of(
+                        ClusterView.Basis.OWN_PROBES,
+                        cluster.monitoring().orElseThrow().servers(),
+                        probes));
+    }
+
+    /**
+     * Withholds the responses of the servers that a rebuild may erase at any moment, or has left incomplete, so that no other rule relies on their data or
+     * changes them. A member of the semi-sync set stays visible, and so does a writable server, unless the copy may have made it so.
+     */
+    public static ClusterView withoutRecipients(RegisteredCluster cluster, ClusterView view) {
+        RoleState roles = cluster.roles();
+        ClusterView shown = view;
+        for (HostPort server : view.servers().keySet()) {
+            Rebuild.Phase phase =
+                    roles.runningRebuild(server).map(Rebuild::phase).orElse(Rebuild.Phase.COMPLETED);
+            boolean isCopying = phase == Rebuild.Phase.COPYING || phase == Rebuild.Phase.RESTARTING;
+            boolean isIdle = (phase == Rebuild.Phase.SAVING || roles.has(server, RoleState.Flag.INCOMPLETE))
+                    && !view.actual(server).writable();
+            if ((isCopying || isIdle) && isOutOfServiceNonMember(cluster, server)) {
+                shown = shown.withholding(
+                        server, ProbeResult.State.OUT_OF_SERVICE, RebuildText.outOfService(roles, server));
+            }
+        }
+        return shown;
+    }
+
+    /** Whether no switchover or failover waits for this server, or for its transactions: it is out of service, and has left the semi-sync set. */
+    static boolean isOutOfServiceNonMember(RegisteredCluster cluster, HostPort server) {
+        return cluster.roles().isOutOfService(server) && !cluster.roles().has(server, RoleState.Flag.MEMBER);
     }
 
     /**
@@ -142,6 +179,7 @@ public final class Replicas {
                         || reparent.earlierMasters().contains(source)
                         || reparent.semiSync().servers().contains(server));
         return !isOfReparent
+                && !cluster.roles().isOutOfService(source)
                 && !cluster.roles().has(source, RoleState.Flag.REPLACED)
                 && !source.equals(cluster.master().address())
                 && cluster.monitoring().orElseThrow().servers().contains(source)

@@ -73,6 +73,7 @@ public final class RoleMemory {
 
     private final PurgedGtids purged = new PurgedGtids();
 
+    private final RebuildMemory rebuilds = new RebuildMemory();
     private Work work = new Work();
     private boolean isAnyNodeCutOff;
 
@@ -93,6 +94,10 @@ public final class RoleMemory {
 
     public PurgedGtids purged() {
         return purged;
+    }
+
+    public RebuildMemory rebuilds() {
+        return rebuilds;
     }
 
     // ---- inputs
@@ -200,6 +205,8 @@ public final class RoleMemory {
             runningEvents.remove(server); // after a failure, the next read finds them again
         } else if (value == null) {
             return;
+        } else if (operation instanceof Operation.StopClone) {
+            rebuilds.stoppedClone(server, result.received());
         } else if (operation instanceof Operation.Repoint repoint) {
             work.rejoiningSince.put(server, result.received());
             started(server, repoint.startsReceiver(), repoint.startsApplier());

@@ -10,6 +10,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -25,7 +26,7 @@ import java.util.Set;
 /**
  * The reconciler: decides the next operation that moves each server towards its role. The same rules set a cluster up, repoint the
  * replicas after a promotion, and repair a server after its restart. {@link SemiSyncSet} decides who sends ACKs, and whether the master waits
- * for them. {@code docs/design/reconciler.md} has the table of what the leader may change.
+ * for them. {@code docs/design/reconciler.md} has the table of what the leader may change. {@link Rebuilding} replaces the data of a server.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log always knows first, and
  * any leader can finish what another one has begun.
@@ -68,11 +69,20 @@ public final class Roles {
 
     private static final List<Action> POLL = List.of(new Action.Poll());
 
+    /**
+     * The node that decides.
+     *
+     * @param term the Raft term in which it leads
+     * @param hooks those that are configured on it
+     */
+    public record Leader(ReplicatedState state, long term, Set<Hook> hooks) {}
+
     private final RegisteredCluster cluster;
     private final RoleState state;
     private final ClusterView view;
     private final ClusterView probes;
     private final RoleMemory memory;
+    private final Leader leader;
     private final long pausedUntil;
     private final Now now;
     private final HostPort master;
@@ -82,21 +92,21 @@ public final class Roles {
      * @param cluster must be monitored
      * @param view locked reads; or the periodic probes, to find out whether it is worth taking the locks
      * @param probes this node's periodic probes, which tell since when a server is down, and whether its port refuses connections
-     * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
      */
     public Roles(
             RegisteredCluster cluster,
             ClusterView view,
             ClusterView probes,
             RoleMemory memory,
-            long pausedUntil,
+            Leader leader,
             Now now) {
         this.cluster = cluster;
         this.state = cluster.roles();
         this.view = view;
         this.probes = probes;
         this.memory = memory;
-        this.pausedUntil = pausedUntil;
+        this.leader = leader;
+        this.pausedUntil = leader.state().pausedUntil(cluster);
         this.now = now;
         this.master = cluster.master().address();
         this.semiSync = new SemiSyncSet(cluster, view, probes, memory, now);
@@ -111,7 +121,17 @@ public final class Roles {
         if (!next.equals(state)) {
             return List.of(new Action.CommitRoles(next));
         }
+        List<Action> rebuilds = servers().stream()
+                .flatMap(server -> new Rebuilding(cluster, view, memory, leader, now, server)
+                        .next(() -> isAttached(server)).stream())
+                .toList();
+        Optional<Action> commit =
+                rebuilds.stream().filter(Action.CommitRoles.class::isInstance).findFirst();
+        if (commit.isPresent()) {
+            return List.of(commit.get());
+        }
         List<Action> actions = new ArrayList<>(fenceReplacedMasters());
+        actions.addAll(rebuilds);
         actions.addAll(disconnectPrivilegedWriters());
         actions.addAll(
                 cluster.isChangingMaster()
@@ -119,14 +139,14 @@ public final class Roles {
                         : Round.firstOf(semiSync::releaseCommits, this::maintainMaster));
         if (hasWritableMaster()) {
             actions.addAll(maintainSign());
-            replicas().forEach(server -> actions.addAll(maintainReplica(server)));
+            maintainedReplicas().forEach(server -> actions.addAll(maintainReplica(server)));
         }
         return actions.stream().distinct().toList();
     }
 
     /** The operations that repoint the replicas while their master is being promoted, whose first commit needs their ACKs. */
     List<Action> repointing() {
-        return replicas().stream()
+        return maintainedReplicas().stream()
                 .filter(server -> state.has(server, Flag.REJOIN))
                 .flatMap(server -> rejoin(server).stream())
                 .filter(Action.Run.class::isInstance)
@@ -142,6 +162,8 @@ public final class Roles {
     private RoleState nextState() {
         RoleState next = state;
         for (HostPort server : replicas()) {
+            next = withErasedGtids(
+                    AutoRebuild.observe(cluster, next, server, at(server).server()), server);
             next = hasWritableMaster() || state.has(server, Flag.REPLACED)
                     ? noteProcess(cluster, next, server, at(server))
                     : next;
@@ -153,7 +175,7 @@ public final class Roles {
                 cluster.policy().isAutomatic()
                         ? next.withRun(master, at(master).server().run())
                         : next);
-        for (HostPort server : replicas()) {
+        for (HostPort server : maintainedReplicas()) {
             next = withPurgedFlag(withRejoin(next, server), server);
         }
         next = semiSync.withMembers(
@@ -161,7 +183,7 @@ public final class Roles {
                 server -> mayChange(server)
                         && !hasDiverged(server)
                         && (isAttached(server) || mayDiscardRelayLog(server)));
-        for (HostPort server : replicas()) {
+        for (HostPort server : maintainedReplicas()) {
             next = withThreadsToRestart(next, server);
         }
         return semiSync.withProtection(next);
@@ -184,6 +206,13 @@ public final class Roles {
         }
         return next.set(server, state.has(server, Flag.MEMBER), Flag.UNVERIFIED)
                 .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
+    }
+
+    /** A server that has transactions which a rebuild has erased elsewhere stays errant. One that has none is no longer suspected. */
+    private RoleState withErasedGtids(RoleState next, HostPort server) {
+        GtidSet held =
+                ErrantTransactions.erasedElsewhere(next, server, at(server).server());
+        return held.isEmpty() ? next.withErasedGtids(server, "") : next.with(server, Flag.ERRANT);
     }
 
     /** A failover stops the receivers. The log lists them first, also that of a replica which has returned since the failover began. */
@@ -217,10 +246,15 @@ public final class Roles {
             Flag[] pending = {Flag.REPLACED, Flag.UNFENCED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER};
             String run = current.of(address).run();
             if (server.equals(master) || at(server).source() != null) {
-                next = next.without(address, pending).without(address, Flag.ERRANT);
+                next = AutoRebuild.withoutEvidence(next, address)
+                        .without(address, pending)
+                        .without(address, Flag.ERRANT);
             } else if (current.has(address, Flag.UNFENCED)
                     && at(server).server().run().equals(run)) {
-                next = next.without(address, pending).with(server, pending).withRun(server, run);
+                next = AutoRebuild.withoutEvidence(next, address)
+                        .without(address, pending)
+                        .with(server, pending)
+                        .withRun(server, run);
             }
         }
         return next;
@@ -608,9 +642,9 @@ public final class Roles {
                 && view.get(at(server).source()).state() != ProbeResult.State.NOT_PROBED;
     }
 
-    /** Whether pending work on this server may run now. A reparent that has begun completes, despite a pause or maintenance. */
+    /** Whether pending work on this server may run now. A reparent or rebuild that has begun completes, despite a pause or maintenance. */
     private boolean mayChange(HostPort server) {
-        return cluster.isReparenting() || !isLeftToOperator(server);
+        return cluster.isReparenting() || state.runningRebuild(server).isPresent() || !isLeftToOperator(server);
     }
 
     /** Whether a pause or maintenance leaves this server to the operator. */
@@ -656,7 +690,9 @@ public final class Roles {
     private boolean hasDiverged(HostPort server) {
         ServerStatus status = at(server).server();
         ServerStatus source = at(master).server();
-        if (isAttached(server)) {
+        if (!ErrantTransactions.erasedElsewhere(state, server, status).isEmpty()) {
+            return true;
+        } else if (isAttached(server)) {
             // a privileged client can have written to the old master after its demotion
             return state.has(server, Flag.REPLACED) && !source.executed().contains(status.everOriginated());
         }
@@ -678,6 +714,13 @@ public final class Roles {
     private List<HostPort> replicas() {
         return view.reachable().stream()
                 .filter(server -> !server.equals(master))
+                .toList();
+    }
+
+    /** The replicas whose replication and settings this class maintains. */
+    private List<HostPort> maintainedReplicas() {
+        return replicas().stream()
+                .filter(server -> !state.isHeldByRebuild(server))
                 .toList();
     }
 

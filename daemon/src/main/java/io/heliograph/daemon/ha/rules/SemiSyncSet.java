@@ -94,7 +94,18 @@ final class SemiSyncSet {
                 next = next.with(server, Flag.MEMBER);
             }
         }
-        return withoutSpentDeclarations(next);
+        return withoutSpentDeclarations(withoutIrreplaceableRecipients(next));
+    }
+
+    /** A member that is to be rebuilt cannot wait for a marker that no other member would receive. The protection ends instead. */
+    private RoleState withoutIrreplaceableRecipients(RoleState current) {
+        RoleState next = current;
+        for (HostPort server : state.members()) {
+            if (state.isHeldByRebuild(server) && hasStoppedAcks(server) && !isEnough(acknowledging())) {
+                next = next.without(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+            }
+        }
+        return next;
     }
 
     /** Once the master no longer counts a server that has left the set, its declaration must not explain another client. */
@@ -121,7 +132,8 @@ final class SemiSyncSet {
     private static boolean isWanted(RegisteredCluster cluster, RoleState state, HostPort server, long millis) {
         return cluster.policy().semiSync().servers().contains(server)
                 && !cluster.isInMaintenance(server, millis)
-                && !state.has(server, Flag.ERRANT);
+                && !state.has(server, Flag.ERRANT)
+                && !state.isOutOfService(server);
     }
 
     private boolean isWanted(HostPort server) {
@@ -156,6 +168,19 @@ final class SemiSyncSet {
                 >= cluster.policy().semiSync().requiredAcks();
     }
 
+    /** Whether the master's commits need the ACKs of this server, because too few replicas that no rebuild is about to stop send any. */
+    static boolean dependsOnAcksOf(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ServerStatus source = view.get(cluster.master().address()).server();
+        List<HostPort> acknowledging = acknowledging(cluster, view).toList();
+        return source.isSemiSyncMaster()
+                && acknowledging.contains(server)
+                && acknowledging.stream()
+                                .filter(other -> !other.equals(server)
+                                        && !cluster.roles().isHeldByRebuild(other))
+                                .count()
+                        < source.requiredAcks();
+    }
+
     /** Whether no commit has to wait while this replica's receiver restarts. */
     boolean canSpare(RoleState current, HostPort server) {
         return !source.isSemiSyncMaster()
@@ -169,6 +194,10 @@ final class SemiSyncSet {
 
     /** Whether there is proof that a member sends no ACK until it is admitted again. Silence is none: it may still reach the master. */
     private boolean hasStoppedAcks(HostPort server) {
+        ProbeResult actual = view.actual(server);
+        if (state.isHeldByRebuild(server) && actual.isReachable()) {
+            return actual.source() == null || !actual.server().maySendAcks();
+        }
         ProbeResult replica = view.get(server);
         if (replica.isReachable()) {
             return !state.has(server, Flag.REJOIN)
@@ -204,7 +233,8 @@ final class SemiSyncSet {
         } else if (state.protection() == Protection.COMMITTING_ALONE) {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
-        } else if (!policy.isStrict() && (mustCommitAlone() || isSemiSyncOffWithoutReplicas())) {
+        } else if (!policy.isStrict()
+                && (mustCommitAlone() || isSemiSyncOffWithoutReplicas() || dependsOnRecipient())) {
             return next.with(Protection.COMMITTING_ALONE);
         } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
             return next.with(Protection.RELEASING_COMMITS);
@@ -344,6 +374,13 @@ final class SemiSyncSet {
         return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
     }
 
+    /** Whether the operator is rebuilding a replica without which every commit would wait. */
+    private boolean dependsOnRecipient() {
+        return state.rebuilding().stream()
+                        .anyMatch(server -> state.isHeldByRebuild(server) && dependsOnAcksOf(server, cluster, view))
+                && mayReleaseCommits();
+    }
+
     /** Whether semi-sync is off on the master, by the operator's hand or a restart, and too few replicas are there to turn it on. */
     private boolean isSemiSyncOffWithoutReplicas() {
         return !source.isSemiSyncMaster()
@@ -389,7 +426,8 @@ final class SemiSyncSet {
 
     /** Whether a commit would get its ACKs at once. */
     boolean hasEnoughAcks() {
-        return !source.lacksSemiSyncClients() && isEnough(acknowledging().filter(this::keepsUp));
+        return !source.lacksSemiSyncClients()
+                && isEnough(acknowledging().filter(server -> keepsUp(server) && !state.isHeldByRebuild(server)));
     }
 
     private boolean isEnough(Stream<HostPort> servers) {
@@ -398,10 +436,15 @@ final class SemiSyncSet {
 
     /** The replicas that are connected to the master, with ACKs on. */
     private Stream<HostPort> acknowledging() {
-        return replicas()
-                .filter(server -> isDirect(server)
-                        && view.get(server).isConnected()
-                        && view.get(server).server().isAcknowledging());
+        return acknowledging(cluster, view);
+    }
+
+    private static Stream<HostPort> acknowledging(RegisteredCluster cluster, ClusterView view) {
+        return view.reachable().stream()
+                .filter(server ->
+                        cluster.master().address().equals(view.get(server).source())
+                                && view.get(server).isConnected()
+                                && view.get(server).server().isAcknowledging());
     }
 
     /**

@@ -69,6 +69,7 @@ public final class Witnesses {
         return view.servers().keySet().stream()
                 .filter(server -> !server.equals(published)
                         && !view.isReachable(server)
+                        && !Replicas.isOutOfServiceNonMember(cluster, server)
                         && (wasReceiving(view.get(server))
                                 || (cluster.roles().members().contains(server)
                                         && view.get(server).state() != ProbeResult.State.REFUSING)))

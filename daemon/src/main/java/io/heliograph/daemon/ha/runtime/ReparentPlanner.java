@@ -508,9 +508,10 @@ public final class ReparentPlanner {
                 System.currentTimeMillis());
         HostPort to = preflight.candidate();
         for (HostPort server : servers.statuses().keySet()) {
-            MissingPrivileges missing = request.isForced() && !server.equals(to)
-                    ? MissingPrivileges.NONE
-                    : servers.get(server).missingPrivileges(request.isFailover());
+            MissingPrivileges missing =
+                    (request.isForced() || cluster.roles().isOutOfService(server)) && !server.equals(to)
+                            ? MissingPrivileges.NONE
+                            : servers.get(server).missingPrivileges(request.isFailover());
             if (!missing.isEmpty()) {
                 preflight.block(Kind.MISSING_PRIVILEGES, server, missing.message(server));
             }

@@ -250,6 +250,7 @@ public final class Topology implements AutoCloseable {
                 reports.stream().filter(report -> !report.isEmpty()).toList();
         List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
         return ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
+                .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseGet(() -> ClusterView.of(ClusterView.Basis.MAJORITY, servers, Map.of()));
     }
 

@@ -170,7 +170,7 @@ public final class PublishCheck {
         return switch (result.state()) {
             case REACHABLE -> result.writable() ? Finding.WRITABLE : Finding.READ_ONLY;
             case UNREACHABLE, REFUSING -> Finding.UNREACHABLE;
-            case FAILED, NOT_PROBED, OTHER_IDENTITY -> Finding.UNKNOWN;
+            case FAILED, NOT_PROBED, OTHER_IDENTITY, OUT_OF_SERVICE -> Finding.UNKNOWN;
         };
     }
 }

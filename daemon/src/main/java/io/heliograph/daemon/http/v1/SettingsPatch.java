@@ -132,7 +132,8 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
                         .orElse(current.maxDataLossMillis()),
                 Fields.optionalFlag(body, "selfFencing").orElse(current.isSelfFencing()),
                 serverList("noPromote", current.noPromote(), servers),
-                timing(current.timing()));
+                timing(current.timing()),
+                false);
     }
 
     private Timing timing(Timing current) {

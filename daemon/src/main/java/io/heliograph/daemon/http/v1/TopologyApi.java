@@ -243,6 +243,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         return switch (probe.state()) {
             case NOT_PROBED -> new Verdict(null, "not probed");
             case UNREACHABLE, REFUSING -> new Verdict(fault, "unreachable");
+            case OUT_OF_SERVICE -> new Verdict(Severity.WARNING, "out of service");
             case FAILED, OTHER_IDENTITY -> new Verdict(Severity.WARNING, "probe failed");
             case REACHABLE -> {
                 if (isMaster) {

@@ -251,8 +251,12 @@ public final class WriteHandler {
             case UNKNOWN_CLUSTER -> ProblemKind.UNKNOWN_CLUSTER;
             case UNKNOWN_KEY -> ProblemKind.UNKNOWN_KEY;
             case UNKNOWN_TOKEN -> ProblemKind.UNKNOWN_TOKEN;
-            case UNEXPECTED_MASTER, KEY_IN_USE, OLD_GENERATION, TOKEN_REFUSED, CONCURRENT_CHANGE -> ProblemKind
-                    .CONFLICT;
+            case UNEXPECTED_MASTER,
+                    KEY_IN_USE,
+                    OLD_GENERATION,
+                    TOKEN_REFUSED,
+                    CONCURRENT_CHANGE,
+                    OUT_OF_SERVICE -> ProblemKind.CONFLICT;
         };
     }
 }

@@ -165,7 +165,7 @@ class DecisionTableTest {
                             false,
                             false)));
         }
-        return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of());
+        return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of(), Map.of());
     }
 
     private static Verdict decide(String servers, int reported) {

@@ -74,7 +74,7 @@ class HookScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FENCE")
+    @EnumSource(names = {"PRE_FAILOVER", "PRE_PROMOTE", "POST_PROMOTE"})
     void when_a_hook_outlasts_the_time_limit_of_a_switchover_then_that_completes(Hook hook) {
         start(hook, SLOW);
         heliograph(SWITCHOVER);
@@ -373,7 +373,7 @@ class HookScenarioTest extends Scenario {
     // ---- leader changes
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FENCE")
+    @EnumSource(names = {"PRE_FAILOVER", "PRE_PROMOTE", "POST_PROMOTE"})
     void when_the_leader_changes_during_a_hook_then_it_is_killed_and_only_that_hook_runs_again(Hook hook) {
         start(hook, SLOW);
         heliograph(SWITCHOVER);
@@ -480,7 +480,7 @@ class HookScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "POST_PROMOTE")
+    @EnumSource(names = {"PRE_FAILOVER", "FENCE", "PRE_PROMOTE"})
     void when_a_hook_hangs_then_the_status_names_a_failover_that_kills_it_and_runs_no_other(Hook hook) {
         start(hook, HANGS);
         db1.kill();

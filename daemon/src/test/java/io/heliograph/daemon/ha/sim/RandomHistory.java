@@ -6,6 +6,7 @@ import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -89,7 +90,7 @@ final class RandomHistory {
     private static Setup addHooks(Setup setup, long seed) {
         SplittableRandom draws = new SplittableRandom(-seed);
         SimHooks.Behaviour[] all = SimHooks.Behaviour.values();
-        for (Hook hook : Hook.values()) {
+        for (Hook hook : EnumSet.range(Hook.PRE_FAILOVER, Hook.POST_PROMOTE)) {
             if (seed % 3 == 1 && draws.nextInt(4) > 0) {
                 setup.hook(hook, all[Math.max(0, draws.nextInt(-2, all.length))]);
             }

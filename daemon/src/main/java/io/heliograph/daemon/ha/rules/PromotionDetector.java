@@ -310,7 +310,13 @@ public final class PromotionDetector {
         GtidSet recorded = last(replica, ServerStatus.UNKNOWN).position();
         GtidSet inherited =
                 recorded.subtract(recorded.of(view.get(source).server().id()));
-        return view.get(replica).isConnected() && !inherited.isEmpty() ? inherited : recorded;
+        if (view.get(replica).isConnected()) {
+            return inherited.isEmpty() ? recorded : inherited;
+        }
+        // no source has accepted this replica, and the recorded position can be hours old
+        GtidSet current = view.get(replica).server().position();
+        return recorded.union(
+                current.subtract(current.of(view.get(source).server().id())));
     }
 
     /** The more recent of a server's remembered status and its status in the Raft log. */

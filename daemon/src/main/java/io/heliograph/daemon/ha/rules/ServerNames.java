@@ -90,7 +90,10 @@ public final class ServerNames {
     /** Whether an address leads to a server. If the address is unreachable, the server may have restarted since it was last seen there. */
     private boolean leadsTo(HostPort address, ServerStatus server) {
         ServerStatus before = last.apply(address);
-        return (server.isSameRun(before) && !server.hasDifferentHostOrPort(before))
+        if (server.hasDifferentHostOrPort(before)) {
+            return false;
+        }
+        return server.isSameRun(before)
                 || (server.isWritable()
                         && before.isWritable()
                         && isUnreachable.test(address)

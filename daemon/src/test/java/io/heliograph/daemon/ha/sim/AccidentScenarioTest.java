@@ -377,6 +377,34 @@ class AccidentScenarioTest extends OtherToolsScenario {
         expectPublished(db(1));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB})
+    void when_a_stopped_replica_points_to_a_restored_backup_then_that_is_not_published(String version) {
+        start(cluster(version, 3));
+        Backup backup = db(2).backUp();
+        await(LONG);
+        db(2).kill();
+        loseMaster();
+        db(3).changeSource(db(2));
+        tools.restore(db(2), backup);
+        expectPublished(db(1));
+    }
+
+    @Test
+    void when_a_twin_of_the_dead_master_becomes_writable_then_it_does_not_pass_for_that_master() {
+        start(cluster(MYSQL, 3));
+        tools.setIdle(db(1), true);
+        await(5);
+        db(2).restartWithIdOf(db(1));
+        await(5);
+        loseMaster();
+        db(2).changeSource(null);
+        db(2).setWritable();
+        tools.promotions.onPromoted(db(2));
+        await(15);
+        sim.check(sim.master() == db(2) || Warnings.hasCondition(sim.status(), db(2)), "db2 goes unnoticed");
+    }
+
     /** For example, to shift the load of reporting replicas. */
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB})

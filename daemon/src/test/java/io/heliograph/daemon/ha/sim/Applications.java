@@ -107,5 +107,6 @@ final class Applications {
         lastAckTime = sim.now();
         lastAckServer = server;
         sim.safety.onAck(server, transaction);
+        sim.erasures.onAck(transaction);
     }
 }

@@ -291,6 +291,7 @@ final class Liveness {
     private boolean hasHealthyServer() {
         return sim.servers.all().stream()
                 .anyMatch(each -> each.isHealthy()
+                        && !sim.cluster().roles().isOutOfService(each.address())
                         && sim.leader().reaches(each)
                         && !sim.cluster().policy().noPromote().contains(each.address()));
     }

@@ -5,6 +5,7 @@ import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -25,7 +26,10 @@ final class RandomHistory {
     /** Gives the settings a generator of their own. */
     private static final long SETTINGS_OFFSET = 1_000_260;
 
+    private static final long REBUILDS_OFFSET = 2_000_003;
+
     private final SplittableRandom random;
+    private final SplittableRandom rebuilds;
     private final Simulation sim;
     private final Faults faults;
     private final Liveness liveness;
@@ -39,7 +43,11 @@ final class RandomHistory {
         setup.isSelfFencing = setup.requiredAcks == 0 && oneIn(2);
         setup.limit = oneIn(5) ? new FailoverLimit(1, 600_000) : FailoverLimit.DEFAULT;
         setup.hasDefaults = setup.isAutomatic && setup.ackTimeoutMillis == 0 && oneIn(2);
+        rebuilds = new SplittableRandom(seed + REBUILDS_OFFSET);
+        setup.canRebuild = rebuilds.nextInt(3) > 0;
+        setup.isAutoRebuild = setup.canRebuild && setup.requiredAcks > 0 && rebuilds.nextInt(4) > 0;
         sim = new Simulation(seed, setup);
+        sim.rebuilds.copyMillis = List.of(500, 3_000, 12_000).get(rebuilds.nextInt(3));
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
         sim.every(Warnings.CHECK_MILLIS, new Warnings(sim)::check);
@@ -199,11 +207,25 @@ final class RandomHistory {
             }
         };
         for (int count = 2 + random.nextInt(9); count > 0; count--) {
+            startOrAbortRebuild();
             faults.injectAny();
             sim.run(oneIn(3) ? random.nextLong(300) : random.nextLong(7_000));
         }
         sim.effectListener = (node, effect) -> {};
         sim.run(3_000);
+    }
+
+    /** The operator names any server, in any state. The next fault strikes in any phase. */
+    private void startOrAbortRebuild() {
+        if (!sim.setup.canRebuild || rebuilds.nextInt(4) > 0) {
+            return;
+        }
+        HostPort server = sim.db(1 + rebuilds.nextInt(sim.servers.all().size())).address();
+        sim.operator.run(
+                sim.cluster().roles().runningRebuild(server).isPresent()
+                        ? "heliograph abort orders --server " + server
+                        : "heliograph rebuild orders " + server);
+        sim.run(rebuilds.nextLong(1_500));
     }
 
     /** Whether the master has stayed the same for long enough that readiness reflects the lasting faults. */
@@ -214,8 +236,13 @@ final class RandomHistory {
         long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + (isBlocked ? 14_000 : 6_000);
         // a replica that has only just reconnected is a candidate before readiness can say so
         long connected = connectedReplicas();
+        List<HostPort> rebuilding = sim.cluster().roles().rebuilding();
         return !sim.runUntil(
-                () -> sim.master() != master || !liveness.isServed() || connectedReplicas() != connected, millis);
+                () -> sim.master() != master
+                        || !liveness.isServed()
+                        || connectedReplicas() != connected
+                        || !sim.cluster().roles().rebuilding().equals(rebuilding),
+                millis);
     }
 
     private long connectedReplicas() {

@@ -114,6 +114,9 @@ final class Safety {
     private @Nullable SimServer promotedByHandBefore;
     private long promotedByHandAt;
 
+    /** A statement that the previous group has sent can arrive after this. */
+    private long restoredAt;
+
     /** The published master, if it was writable when the operator promoted another server. It may stay published. */
     private @Nullable SimServer masterBesideOperators;
 
@@ -214,6 +217,7 @@ final class Safety {
                 !known.isDemoting()
                         || known.reparentOrNull().has(Reparent.Fact.UNDER_WAY)
                         || server.equals(known.master().address())
+                        || operation instanceof Operation.StopClone
                         || known.roles().has(server, RoleState.Flag.REPLACED),
                 change + " before the failover is under way");
         boolean startsReceiver = operation instanceof Operation.StartReceiver
@@ -237,7 +241,8 @@ final class Safety {
         boolean isPaused = node.state().pausedUntil(known) > node.wallMillis();
         boolean isInMaintenance = known.isInMaintenance(server, node.wallMillis());
         boolean isFencing = operation instanceof Operation.Fence || operation instanceof Operation.DisconnectClients;
-        if (known.isChangingMaster() || isFencing || !(isPaused || isInMaintenance)) {
+        boolean isOfRebuild = known.roles().isOutOfService(server) || operation instanceof Operation.StopClone;
+        if (known.isChangingMaster() || isFencing || isOfRebuild || !(isPaused || isInMaintenance)) {
             return;
         }
         RoleState roles = known.roles();
@@ -328,7 +333,7 @@ final class Safety {
         if (!server.isWritable()) {
             sim.check(
                     server != promotedByHand
-                            || readAt < promotedByHandAt
+                            || readAt < Math.max(promotedByHandAt, restoredAt)
                             || !isAutomatic()
                             || sim.cluster().roles().has(server.address(), RoleState.Flag.UNFENCED),
                     "S3: " + node + " demotes " + server + ", which the operator has promoted");
@@ -431,6 +436,7 @@ final class Safety {
 
     /** The operator has made a server writable. */
     void onWritableByHand(SimServer server) {
+        sim.erasures.onChangedByOperator(server);
         stoppedByOperator.remove(server);
         if (server != sim.master()) {
             promotedByHandBefore = promotedByHand;
@@ -451,14 +457,22 @@ final class Safety {
         }
     }
 
+    /** A rebuild has erased a server, and starts its replication afterwards. */
+    void onErased(SimServer server) {
+        onRebuild(server);
+        onOtherServerAt(server);
+        stoppedByOperator.remove(server);
+    }
+
     /** The operator has turned semi-sync off on a master, or has made one writable without it. */
     void onSemiSyncOffByHand(SimServer server) {
+        sim.erasures.onChangedByOperator(server);
         withoutSemiSync = server;
     }
 
     /** The operator has stopped both replication threads. */
     void onStoppedByOperator(SimServer server) {
-        if (server.source() != null) {
+        if (server.source() != null && !sim.cluster().roles().isOutOfService(server.address())) {
             stoppedByOperator.put(server, sim.now());
         }
     }
@@ -474,6 +488,7 @@ final class Safety {
     }
 
     void onRestore() {
+        restoredAt = sim.now();
         replaced.clear();
         sim.servers.all().forEach(losses::forget);
         promotedByHand = current() == sim.master() ? null : current();

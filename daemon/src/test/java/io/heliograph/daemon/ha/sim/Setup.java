@@ -33,6 +33,11 @@ final class Setup {
     boolean isAutomatic = true;
     boolean isStrict;
     boolean isSelfFencing;
+
+    /** Whether the nodes have the hooks of a rebuild, and MySQL has the clone plugin. */
+    boolean canRebuild;
+
+    boolean isAutoRebuild;
     FailoverLimit limit = FailoverLimit.DEFAULT;
 
     /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
@@ -99,6 +104,16 @@ final class Setup {
     Setup selfFencing() {
         isSelfFencing = true;
         return this;
+    }
+
+    Setup rebuild() {
+        canRebuild = true;
+        return this;
+    }
+
+    Setup autoRebuild() {
+        isAutoRebuild = true;
+        return rebuild();
     }
 
     Setup defaults() {
@@ -172,7 +187,9 @@ final class Setup {
     }
 
     Set<Hook> hooksOn(int node) {
-        return hasHooks.test(node) ? hooks() : Set.of();
+        Set<Hook> all = new TreeSet<>(hooks());
+        all.addAll(canRebuild ? Set.of(Hook.PRE_REBUILD, Hook.REBUILD) : Set.of());
+        return hasHooks.test(node) ? all : Set.of();
     }
 
     SimHooks.Behaviour behaviour(Hook hook) {
@@ -201,7 +218,8 @@ final class Setup {
         return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
-                + ", strict " + isStrict + ", self-fencing " + isSelfFencing + ", limit " + limit.count()
+                + ", strict " + isStrict + ", self-fencing " + isSelfFencing + ", rebuild " + canRebuild
+                + ", auto-rebuild " + isAutoRebuild + ", limit " + limit.count()
                 + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
                 + truncatesOnRestart + ", blank after " + blankAfter
                 + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "

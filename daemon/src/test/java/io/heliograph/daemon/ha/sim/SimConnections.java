@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
@@ -176,6 +177,14 @@ final class SimConnections {
                     () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.purged()),
                     done);
         }
+    }
+
+    void readCopyFacts(SimServer server, Consumer<Outcome<CopyFacts>> done) {
+        query(
+                server.address(),
+                QUERY_TIMEOUT_MILLIS,
+                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(sim.rebuilds.facts(server)),
+                done);
     }
 
     void readPrivilegedUsers(SimServer server, Consumer<Outcome<List<String>>> done) {

@@ -58,6 +58,8 @@ public final class SimExecution<T> {
             }
         } else if (operation instanceof Operation.StartReceiver) {
             add("start replica io_thread", () -> start(server::startReceiver));
+        } else if (operation instanceof Operation.StopClone) {
+            add("kill the clone", server::stopClone);
         } else if (operation instanceof Operation.StartApplier) {
             add("start replica sql_thread", () -> start(server::startApplier));
         } else if (operation instanceof Operation.Promote promote) {

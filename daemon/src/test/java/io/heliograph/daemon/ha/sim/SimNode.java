@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.CommandResult;
@@ -334,6 +335,8 @@ final class SimNode {
                 connections.release();
             } else if (effect instanceof Effect.Disconnect disconnect) {
                 connections.disconnect(disconnect.server());
+            } else if (effect instanceof Effect.CancelRebuildJob cancel) {
+                sim.rebuilds.cancel(this, cancel.job());
             } else if (effect instanceof Effect.KillHook) {
                 sim.hooks.kill(this);
             } else if (!(effect instanceof Effect.Log
@@ -362,6 +365,14 @@ final class SimNode {
                 connections.readPurged(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.TestReplicationLogin test) {
                 connections.testReplicationLogin(sim.servers.get(test.replica()), done::accept);
+            } else if (call instanceof Call.ReadCopyFacts read) {
+                connections.readCopyFacts(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.SaveErrant save) {
+                sim.rebuilds.save(SimNode.this, save.job(), done::accept);
+            } else if (call instanceof Call.Copy copy) {
+                sim.rebuilds.copy(SimNode.this, copy.job(), done::accept);
+            } else if (call instanceof Call.ReadHookProgress read) {
+                done.accept(sim.rebuilds.progress(sim.servers.get(read.job().server())));
             } else if (call instanceof Call.Barrier) {
                 barrier(done);
             } else if (call instanceof Call.Commit commit) {
@@ -385,6 +396,12 @@ final class SimNode {
             } else {
                 throw new AssertionError("unexpected " + call);
             }
+        }
+
+        /** Passes a barrier, and asks {@link RebuildJob#mayErase}. */
+        void confirm(RebuildJob job, Consumer<Boolean> done) {
+            barrier(isLeader ->
+                    run(() -> done.accept(isLeader.equals(true) && job.mayErase(machine.state(), leaderTerm))));
         }
 
         private void barrier(Consumer<Object> done) {

@@ -5,6 +5,8 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
 import io.heliograph.command.Placement;
+import io.heliograph.command.Rebuild;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Outcome;
@@ -16,6 +18,7 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.RebuildCheck;
 import io.heliograph.daemon.ha.rules.RejoinCheck;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
@@ -42,6 +45,7 @@ import org.jspecify.annotations.Nullable;
 final class SimOperator {
 
     private static final String ALIAS = Simulation.ALIAS;
+    private static final String DISCARD = " --discard-errant";
     private static final Pattern MYSQL = Pattern.compile("mysql -h (\\S+) -P (\\d+) -e '(.*)'");
 
     /** The status does not offer these as its command, because the operator is to check the server's data first, or to accept a loss. */
@@ -115,7 +119,10 @@ final class SimOperator {
                 : FailoverPolicy.lossless(
                         new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
                         noPromote);
-        return policy.withTiming(setup.timing).withStrict(setup.isStrict).withSelfFencing(setup.isSelfFencing);
+        return policy.withTiming(setup.timing)
+                .withStrict(setup.isStrict)
+                .withSelfFencing(setup.isSelfFencing)
+                .withAutoRebuild(setup.isAutoRebuild);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {
@@ -164,6 +171,24 @@ final class SimOperator {
         refusal = RejoinCheck.blocker(sim.cluster(), read(), server).stream().toList();
         return refusal.isEmpty()
                 && commit(new Command.Rejoin(ALIAS, server, sim.master().address()));
+    }
+
+    private boolean rebuild(List<String> words) {
+        HostPort server = HostPort.parse(words.get(3));
+        RebuildCheck check = new RebuildCheck(
+                sim.cluster(),
+                read(),
+                server,
+                new RebuildCheck.Options(option(words, "--donor"), null, words.contains("--discard-errant"), 0),
+                new RebuildCheck.Site(
+                        sim.log.state(),
+                        sim.setup.hooksOn(sim.leader().index()),
+                        each -> Outcome.ok(sim.rebuilds.facts(sim.servers.get(each))),
+                        wallMillis()));
+        refusal = check.blockers();
+        refusal.forEach(blocker -> sim.trace("refused: " + blocker.text()));
+        return refusal.isEmpty()
+                && commit(new Command.BeginRebuild(ALIAS, server, sim.master().address(), check.plan(), wallMillis()));
     }
 
     /** The operator first makes sure of it, as the message demands. */
@@ -236,7 +261,11 @@ final class SimOperator {
         HostPort server = option(words, "--server");
         return switch (words.get(1)) {
             case "switchover", "failover" -> reparent(words);
+            case "rebuild" -> rebuild(words);
             case "abort" -> {
+                if (server != null) {
+                    yield commit(new Command.AbortRebuild(ALIAS, server, wallMillis()));
+                }
                 mustTidy |= sim.cluster().isReparenting();
                 yield commit(new Command.AbortReparent(ALIAS, null, wallMillis()));
             }
@@ -322,8 +351,11 @@ final class SimOperator {
                 new Command.BeginReparent(ALIAS, sim.cluster().revision().value(), preflight.reparent(), wallMillis()));
     }
 
-    private static Outcome<ServerStatus> probe(SimNode node, SimServer server) {
-        if (!node.reaches(server)) {
+    private Outcome<ServerStatus> probe(SimNode node, SimServer server) {
+        if (server.state() == SimServer.State.KILLED
+                && sim.network.isConnected(Network.host(node), Network.host(server))) {
+            return Outcome.refused();
+        } else if (!node.reaches(server)) {
             return Outcome.failed(Outcome.State.UNREACHABLE, "no response");
         }
         return server.isOutOfConnections()
@@ -366,7 +398,9 @@ final class SimOperator {
 
     /** Promotes a replica without Heliograph, and without semi-sync. */
     void promoteByHand(SimServer next, boolean repointsOthers) {
-        if (!next.isRunning()) {
+        if (!next.isRunning()
+                || sim.cluster().roles().isOutOfService(next.address())
+                || next.transactions().isEmpty()) {
             return;
         }
         sim.trace("the operator promotes " + next + (repointsOthers ? ", and repoints the others" : ""));
@@ -442,6 +476,43 @@ final class SimOperator {
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 
+    private boolean isIncomplete(SimServer server) {
+        return sim.cluster().roles().has(server.address(), RoleState.Flag.INCOMPLETE)
+                || (sim.setup.canRebuild && server.transactions().isEmpty() && !server.isRunning());
+    }
+
+    /** Discards errant transactions only after the product has said that it cannot save them. Returns false if the operator must copy the data. */
+    private boolean startRebuild(SimServer server) {
+        String command = "heliograph rebuild " + ALIAS + " " + server.address();
+        Rebuild last = sim.cluster().roles().of(server.address()).rebuild();
+        return run(last != null && last.lastStep().text().endsWith(DISCARD) ? command + DISCARD : command)
+                || (refusal.stream().anyMatch(blocker -> blocker.message().endsWith(DISCARD))
+                        && run(command + DISCARD));
+    }
+
+    /** Waits for a rebuild. Aborts it only if the status says that it is blocked, and the cause is a fault or the lack of a donor. */
+    private boolean superviseRebuild(SimServer server) {
+        if (!sim.runUntil(
+                        () -> sim.cluster()
+                                .roles()
+                                .runningRebuild(server.address())
+                                .isEmpty(),
+                        sim.rebuilds.copyMillis + 20_000)
+                && sim.status().has(Condition.REBUILD_BLOCKED)) {
+            Reparent.Wait wait = sim.cluster()
+                    .roles()
+                    .runningRebuild(server.address())
+                    .orElseThrow()
+                    .waitingFor();
+            if (wait != null
+                    && (!wait.name().equals(Blocker.Kind.WAITING.text())
+                            || (server.source() != null && !server.isReplicating()))) {
+                run("heliograph abort " + ALIAS + " --server " + server.address());
+            }
+        }
+        return true;
+    }
+
     private boolean repair(SimServer server, SimServer master) {
         boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
@@ -453,11 +524,28 @@ final class SimOperator {
             checkIsShown(server);
             server.restart(true);
             return true;
-        } else if (server.hasMoreThan(master) || isShownToNeedPurged(server) || hasFailedOnPurged) {
+        } else if (sim.cluster().roles().runningRebuild(server.address()).isPresent()
+                || sim.rebuilds.isCopying(server)) {
+            return superviseRebuild(server);
+        } else if (sim.erasures.isDueAutomatically(server)) {
+            return false;
+        } else if (server.hasMoreThan(master)
+                || isShownToNeedPurged(server)
+                || hasFailedOnPurged
+                || isIncomplete(server)) {
             checkIsShown(server);
+            if (sim.setup.canRebuild && startRebuild(server)) {
+                return superviseRebuild(server);
+            }
             sim.trace("the operator rebuilds " + server);
             sim.safety.onRebuild(server);
             server.rebuildFrom(master);
+            sim.erasures.onCopied(server);
+            RoleState roles = sim.cluster().roles();
+            if (roles.has(server.address(), RoleState.Flag.INCOMPLETE)
+                    || !roles.of(server.address()).erasedGtids().isEmpty()) {
+                acknowledge(server.address());
+            }
         } else if (server.hasApplierError()) {
             checkIsShown(server);
             server.startApplier();

@@ -140,6 +140,13 @@ public final class SimServer {
     private int timeline = 1;
     private int systemId;
     private boolean hasGtids = true;
+
+    /** A half-copied data directory does not start. */
+    private boolean hasPartialFiles;
+
+    /** For each origin, the last GTID that MariaDB has from a backup, and does not list in its history. */
+    private final long[] unlisted = new long[SimServers.MAX_IDS];
+
     private String outsideSourceId = "";
 
     // the process
@@ -149,7 +156,9 @@ public final class SimServer {
     private boolean isReadOnlyPending;
     private long lockOwner;
     private long clientGeneration;
+    private long cloneGeneration;
     private long lastCommitTime;
+    private int loggedAtStart;
     private Sign sign = Sign.NONE;
 
     // as a master
@@ -629,6 +638,57 @@ public final class SimServer {
         restore(new Backup(other.backUp().binlog(), idIndex, starts, other.timeline, other.systemId));
     }
 
+    /** As {@link #rebuildFrom}, without the commits that wait for an ACK. A clone also copies the donor's source. */
+    void restartWithCopyOf(SimServer donor, boolean isClone, boolean listsHistory) {
+        restore(new Backup(
+                List.copyOf(donor.binlog.subList(0, donor.binlog.size() - donor.waiting.size())),
+                idIndex,
+                0,
+                timeline,
+                systemId));
+        purgeBinaryLogs();
+        Arrays.setAll(unlisted, origin -> listsHistory ? 0 : logged[origin]);
+        changeSource(isClone ? donor.source : null);
+        startReplication();
+    }
+
+    /** Drops its data and its GTIDs. A clone leaves the process running; a hook stops it. */
+    void erase(boolean isClone) {
+        stopReplication();
+        resetGtids();
+        data.clear();
+        waiting.clear();
+        lastApplied = null;
+        discardRelayLog();
+        hasPartialFiles = !isClone;
+        if (!isClone) {
+            kill();
+        }
+    }
+
+    /** Its transactions, oldest first. */
+    List<Transaction> transactions() {
+        return List.copyOf(binlog);
+    }
+
+    boolean hasPurged(Transaction transaction) {
+        return transaction.number() <= purged[transaction.origin()];
+    }
+
+    GtidSet gtidOf(Transaction transaction) {
+        return GtidSet.parse(origin(transaction.origin()) + ":" + transaction.number());
+    }
+
+    /** Kills the connection of a clone. */
+    void stopClone() {
+        cloneGeneration++;
+    }
+
+    /** Changes when a clone into this server is killed. */
+    long cloneGeneration() {
+        return cloneGeneration;
+    }
+
     Backup backUp() {
         return new Backup(List.copyOf(binlog), idIndex, starts, timeline, systemId);
     }
@@ -636,6 +696,8 @@ public final class SimServer {
     /** Replaces its data directory, and restarts it as a server without a source. */
     void restore(Backup backup) {
         kill();
+        hasPartialFiles = false;
+        Arrays.fill(unlisted, 0);
         idIndex = backup.id();
         starts = backup.starts();
         timeline = backup.timeline();
@@ -924,6 +986,9 @@ public final class SimServer {
      */
     public void restart(boolean keepsRelayLog) {
         kill();
+        if (hasPartialFiles) {
+            return;
+        }
         if (isMariaDb && truncatesOnRestart) {
             for (Commit commit : waiting) {
                 binlog.remove(commit.transaction);
@@ -939,6 +1004,7 @@ public final class SimServer {
         state = State.RUNNING;
         run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
+        loggedAtStart = binlog.size();
         sign = Sign.NONE;
         isOutOfConnections = false;
         isApplierBlocked = false;
@@ -1117,7 +1183,7 @@ public final class SimServer {
                         0,
                         // MySQL adds a GTID when the storage engine commits, MariaDB when it writes the binary log
                         isMariaDb ? gtids(currentPosition()) : gtids(committed),
-                        isMariaDb ? gtids(logged) : GtidSet.NONE,
+                        isMariaDb ? history() : GtidSet.NONE,
                         source == null || receiver == Receiver.CONNECTING ? "" : "binlog." + sourcePosition,
                         isMariaDb ? replicas : -1,
                         isWritable,
@@ -1128,6 +1194,17 @@ public final class SimServer {
                         null,
                         settings())
                 .withFailoverWarnings();
+    }
+
+    /** {@code gtid_binlog_state} and {@code gtid_slave_pos}. */
+    private GtidSet history() {
+        long[] listed = new long[logged.length];
+        Arrays.setAll(
+                listed,
+                origin -> logged[origin] > unlisted[origin] || (lastApplied != null && lastApplied.origin() == origin)
+                        ? logged[origin]
+                        : 0);
+        return gtids(listed);
     }
 
     /** A standby names its primary only while it streams. Start times have microseconds, and so differ between servers. */
@@ -1255,6 +1332,7 @@ public final class SimServer {
             }
         }
         Map<String, String> all = new HashMap<>(settings);
+        all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         all.put(ServerStatus.SIGN, sign.comment());
         all.put(ServerStatus.CLOCK, Long.toString(FIRST_RUN * 1000 + servers.now()));
         return all;

@@ -73,6 +73,8 @@ final class Simulation {
     final SimLog log = new SimLog(this);
     final Applications applications = new Applications(this);
     final Safety safety = new Safety(this);
+    final SimRebuilds rebuilds = new SimRebuilds(this);
+    final Erasures erasures = new Erasures(this);
     final SimOperator operator = new SimOperator(this);
     final List<SimNode> nodes = new ArrayList<>();
 
@@ -113,6 +115,7 @@ final class Simulation {
         });
         every(Applications.WRITE_MILLIS, () -> {
             log.tick();
+            rebuilds.tick();
             applications.tick();
             safety.tick();
         });
@@ -295,6 +298,7 @@ final class Simulation {
         if (isChanged) {
             safety.onCommit(proposer, command, before);
             hooks.onCommit(command);
+            erasures.onCommit(command, before);
         }
     }
 
@@ -317,13 +321,17 @@ final class Simulation {
     private String describe(RoleState state) {
         return state.protection()
                 + servers.all().stream()
-                        .map(server -> " " + server + state.of(server.address()).flags())
+                        .map(server -> " " + server + state.of(server.address()).flags()
+                                + state.runningRebuild(server.address())
+                                        .map(rebuild -> rebuild.phase().text())
+                                        .orElse(""))
                         .filter(text -> !text.endsWith("[]"))
                         .collect(Collectors.joining());
     }
 
     void onRestore() {
         safety.onRestore();
+        erasures.onRestore();
     }
 
     void trace(String text) {

@@ -1,0 +1,132 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Rebuild;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.sim.SimServer.Transaction;
+import io.heliograph.fsm.RegisteredCluster;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Checks S7 against the servers' real transactions, which stay distinct when their GTIDs are reused: a rebuild erases none that exists nowhere else, unless
+ * it was saved, or the operator has chosen to discard it. It erases no master, no member of the semi-sync set and no writable server, and an automatic
+ * one erases no write that an application was told of. An erased server is neither promoted nor copied.
+ *
+ * <p>The one exemption is that of {@link Safety#hasReusedGtids}.
+ */
+final class Erasures {
+
+    private final Simulation sim;
+    private final Set<Transaction> saved = new HashSet<>();
+    private final Set<Transaction> acknowledged = new HashSet<>();
+    private final Set<SimServer> erased = new HashSet<>();
+
+    /** The masters that a lossless failover has replaced, and that have not been erased, promoted or touched by the operator since. */
+    private final Set<SimServer> replacedWithoutLoss = new HashSet<>();
+
+    private int count;
+
+    Erasures(Simulation sim) {
+        this.sim = sim;
+    }
+
+    /** How often a server has been erased. */
+    int count() {
+        return count;
+    }
+
+    boolean areSaved(List<Transaction> transactions) {
+        return saved.containsAll(transactions);
+    }
+
+    /** For L3: whether the operator may leave the rebuild of this server to the leader. */
+    boolean isDueAutomatically(SimServer server) {
+        SimServer master = sim.master();
+        return sim.cluster().policy().isAutoRebuild()
+                && replacedWithoutLoss.contains(server)
+                && server.source() == null
+                && server.missingOn(master).stream().noneMatch(server::hasPurged)
+                && sim.status().conditions().stream().noneMatch(each -> each.kind() == Condition.REBUILD_FAILED)
+                && sim.servers.all().stream()
+                        .anyMatch(each -> each != master
+                                && each.replicatesFrom(master)
+                                && each.isHealthy()
+                                && !each.isDelayed()
+                                && !each.hasMoreThan(master)
+                                && each.status()
+                                        .version()
+                                        .equals(server.status().version()));
+    }
+
+    void onAck(Transaction transaction) {
+        acknowledged.add(transaction);
+    }
+
+    void onSaved(List<Transaction> transactions) {
+        saved.addAll(transactions);
+    }
+
+    void onChangedByOperator(SimServer server) {
+        replacedWithoutLoss.remove(server);
+    }
+
+    /** The server has complete data again. */
+    void onCopied(SimServer server) {
+        erased.remove(server);
+    }
+
+    /** A restored group knows nothing of later failovers and rebuilds. */
+    void onRestore() {
+        replacedWithoutLoss.clear();
+        erased.clear();
+    }
+
+    void onErase(SimServer server, Rebuild rebuild) {
+        RoleState roles = sim.cluster().roles();
+        sim.check(
+                server != sim.master() && !server.isWritable(),
+                "S7: " + server + " is erased although it is the master, or writable");
+        sim.check(
+                !roles.has(server.address(), Flag.MEMBER) && roles.has(server.address(), Flag.INCOMPLETE),
+                "S7: " + server + " is erased as " + roles.of(server.address()).flags());
+        sim.check(
+                !erased.contains(sim.servers.get(rebuild.plan().donor())),
+                "S7: the donor of " + server + " is incomplete");
+        List<Transaction> unique = server.transactions().stream()
+                .filter(each -> sim.servers.all().stream().noneMatch(other -> other != server && other.has(each)))
+                .toList();
+        sim.check(
+                rebuild.plan().discardsErrant() || areSaved(unique) || sim.safety.hasReusedGtids(),
+                "S7: " + server + " is erased without a copy of " + unique);
+        sim.check(
+                !rebuild.plan().isAutomatic() || unique.stream().noneMatch(acknowledged::contains),
+                "S7: an automatic rebuild erases acknowledged writes of " + server);
+        erased.add(server);
+        replacedWithoutLoss.remove(server);
+        count++;
+    }
+
+    void onCommit(Command command, RegisteredCluster before) {
+        SimServer old = sim.servers.get(before.master().address());
+        replacedWithoutLoss.removeIf(server -> server == sim.master() || server.source() != null);
+        if (old == sim.master()) {
+            return;
+        }
+        sim.check(!erased.contains(sim.master()), "S5: the erased " + sim.master() + " is published");
+        boolean isLossless = command instanceof Command.PromoteMaster
+                && sim.reparent().kind() == Reparent.Kind.AUTOMATIC_FAILOVER
+                && before.roles().isProtected();
+        if (isLossless) {
+            replacedWithoutLoss.add(old);
+        } else if (sim.master().isWritable()
+                || sim.cluster().reparentOrNull() == null
+                || sim.reparent().isFailover()) {
+            replacedWithoutLoss.clear();
+        }
+    }
+}

@@ -1,0 +1,511 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Rebuild;
+import io.heliograph.command.Rebuild.Phase;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.CopyResult;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.Condition;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Rebuilds with the clone plugin on MySQL, and with the hook on MariaDB. {@link Erasures} checks S7 throughout. */
+class RebuildScenarioTest extends Scenario {
+
+    private static Setup three(String version) {
+        return Setup.semiSync(version, 3).timing(1_400, 0).rebuild();
+    }
+
+    /** Replaces the master while its last commits reach no replica. Returns what brings it back. */
+    private Runnable failOverWithUnacknowledgedCommits() {
+        SimServer old = sim.master();
+        Runnable heal = sim.network.isolate(List.of(Network.host(old)));
+        old.write();
+        old.write();
+        sim.expect("a failover", 15_000, () -> sim.master() != old && liveness.isServed());
+        expectCompletion();
+        return heal;
+    }
+
+    private void startWithErrantOldMaster(Setup setup) {
+        start(setup);
+        failOverWithUnacknowledgedCommits().run();
+        sim.expect("db1 cannot rejoin", 8_000, () -> has(db1, Flag.ERRANT));
+    }
+
+    private void rebuild(SimServer server) {
+        heliograph("rebuild orders " + server.address());
+    }
+
+    private List<Kind> refusalOf(String arguments) {
+        assertThat(sim.operator.run("heliograph " + arguments)).isFalse();
+        return sim.operator.refusal.stream().map(Blocker::kind).toList();
+    }
+
+    private Rebuild rebuildOf(SimServer server) {
+        return sim.cluster().roles().of(server.address()).rebuild();
+    }
+
+    private void expect(SimServer server, Phase phase) {
+        sim.expect(
+                server + " is " + phase,
+                40_000,
+                () -> rebuildOf(server) != null && rebuildOf(server).phase() == phase);
+    }
+
+    private void expectErasure(SimServer server) {
+        sim.expect(server + " is erased", 20_000, () -> sim.rebuilds.isCopying(server));
+    }
+
+    private void expectHealth() {
+        sim.expect(
+                "all is well",
+                40_000,
+                () -> liveness.difference().isEmpty()
+                        && sim.cluster().roles().members().size()
+                                == sim.servers.all().size() - 1);
+        assertThat(sim.servers.all()).noneMatch(server -> server.hasMoreThan(sim.master()));
+    }
+
+    private String messageOf(Condition kind) {
+        sim.expect("the status shows " + kind, 20_000, () -> sim.status().has(kind));
+        return sim.status().conditions().stream()
+                .filter(each -> each.kind() == kind)
+                .findFirst()
+                .orElseThrow()
+                .message();
+    }
+
+    // ---- by command
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_an_errant_old_master_is_rebuilt_then_its_transactions_are_saved_and_it_protects_the_cluster(
+            String version) {
+        startWithErrantOldMaster(three(version));
+        List<SimServer.Transaction> errant = db1.missingOn(sim.master());
+
+        rebuild(db1);
+        sim.expect(
+                "progress",
+                8_000,
+                () -> rebuildOf(db1).phase() == Phase.COPYING
+                        && rebuildOf(db1).progress().percent() > 0);
+        expectHealth();
+
+        assertThat(errant).hasSize(2).matches(unused -> sim.erasures.areSaved(errant));
+        assertThat(rebuildOf(db1).plan().donor()).isEqualTo(last.address());
+        assertThat(rebuildOf(db1).timeline())
+                .extracting(Step::type)
+                .containsExactly(
+                        Step.Type.STARTED, Step.Type.SAVED, Step.Type.COPYING, Step.Type.COPIED, Step.Type.COMPLETED);
+        assertThat(rebuildOf(db1).timeline().get(1).text()).contains("node0:/errant/1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_member_is_rebuilt_during_a_pause_and_its_maintenance_then_the_cluster_stays_protected(String version) {
+        start(three(version));
+        sim.operator.pause(null, HOUR);
+        sim.operator.pause(last, HOUR);
+
+        rebuild(last);
+        sim.expectAlways("protected", 12_000, () -> sim.cluster().roles().isProtected() && liveness.isServed());
+
+        assertThat(rebuildOf(last).phase()).isEqualTo(Phase.COMPLETED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_only_live_replica_is_rebuilt_then_a_strict_cluster_refuses_and_another_commits_alone(String version) {
+        start(three(version).strict());
+        db2.kill();
+        last.setApplierBroken(true);
+        sim.run(5_000);
+        last.setApplierBroken(false);
+        assertThat(refusalOf("rebuild orders db3:3306")).containsExactly(Kind.SERVER_IN_USE);
+        assertThat(sim.operator.run(sim.operator.refusal.get(0).command())).isTrue();
+
+        rebuild(last);
+        sim.expectAlways("writes continue", 10_000, liveness::isServed);
+
+        assertThat(rebuildOf(last).plan().donor()).isEqualTo(db1.address());
+        expectProtectionBy(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_member_is_replaced_by_an_empty_writable_server_then_a_rebuild_fills_it(String version) {
+        start(three(version));
+        last.restore(new SimServer.Backup(List.of(), sim.servers.nextId(), 0, 1, 0));
+        last.setWritable();
+        sim.run(3_000);
+
+        rebuild(last);
+
+        expectHealth();
+    }
+
+    @Test
+    void when_a_rebuild_could_do_harm_or_cannot_work_then_a_blocker_names_the_cause() {
+        start(Setup.semiSync(MYSQL, 4).version(4, SimServer.NEWER_MYSQL).rebuild());
+        sim.operator.pause(null, HOUR);
+        assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.SERVER_IN_USE);
+        assertThat(refusalOf("rebuild orders db4:3306")).containsExactly(Kind.VERSION_MISMATCH);
+        assertThat(refusalOf("rebuild orders db2:3306 --donor db2:3306")).containsExactly(Kind.NO_DONOR);
+        sim.rebuilds.withoutPlugin.add(sim.db(3));
+        assertThat(refusalOf("rebuild orders db2:3306")).containsExactly(Kind.MISSING_PLUGIN);
+        db2.setWritable();
+        assertThat(refusalOf("rebuild orders db2:3306")).containsExactly(Kind.SPLIT_BRAIN);
+        db1.beginReadOnly();
+        sim.run(500);
+        assertThat(refusalOf("rebuild orders db3:3306")).containsExactly(Kind.MASTER_READ_ONLY);
+    }
+
+    @Test
+    void when_a_copy_is_running_then_neither_its_recipient_nor_its_donor_serves_another_purpose() {
+        start(Setup.semiSync(MYSQL, 4).rebuild());
+        sim.rebuilds.copyMillis = HOUR;
+        heliograph("rebuild orders db4:3306 --donor db2:3306");
+        expectErasure(last);
+
+        assertThat(refusalOf("rebuild orders db4:3306")).containsExactly(Kind.OUT_OF_SERVICE);
+        assertThat(refusalOf("rebuild orders db2:3306")).containsExactly(Kind.SERVER_IN_USE);
+        assertThat(refusalOf("rebuild orders db3:3306 --donor db2:3306")).containsExactly(Kind.NO_DONOR);
+        assertThat(refusalOf("rebuild orders db3:3306 --donor db4:3306")).containsExactly(Kind.NO_DONOR);
+        assertThat(refusalOf("switchover orders --candidate db4:3306")).containsExactly(Kind.OUT_OF_SERVICE);
+        assertThat(sim.operator.run("heliograph publish orders db4:3306")).isFalse();
+        assertThat(sim.operator.run("heliograph acknowledge orders --server db4:3306"))
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_changes_twice_during_a_copy_then_neither_waits_for_the_other(String version) {
+        start(Setup.semiSync(version, 4).rebuild());
+        sim.rebuilds.copyMillis = 30_000;
+        heliograph("rebuild orders db4:3306 --donor db3:3306");
+        expectErasure(last);
+
+        heliograph("switchover orders --candidate db2:3306");
+        expectMaster(db2, 2_000);
+        sim.run(6_000);
+        db2.kill();
+        sim.expect("a failover", 4_000, () -> sim.master() != db2 && liveness.isServed());
+
+        expect(last, Phase.COMPLETED);
+        assertThat(sim.erasures.count()).isOne();
+    }
+
+    @ParameterizedTest
+    @CsvSource({MYSQL + ", 1", MARIADB + ", 2"})
+    void when_the_leader_dies_during_a_copy_then_a_clone_continues_and_a_hook_runs_again(String version, int erasures) {
+        startWithErrantOldMaster(three(version));
+        sim.rebuilds.copyMillis = 8_000;
+        rebuild(db1);
+        expectErasure(db1);
+
+        sim.log.favour(sim.nodes.get(1));
+        sim.leader().restart();
+
+        expect(db1, Phase.COMPLETED);
+        assertThat(sim.erasures.count()).isEqualTo(erasures);
+    }
+
+    @ParameterizedTest
+    @CsvSource({MYSQL + ", true", MYSQL + ", false", MARIADB + ", true", MARIADB + ", false"})
+    void when_a_copy_is_aborted_or_crashes_then_the_server_is_incomplete_until_the_same_command_repairs_it(
+            String version, boolean isAborted) {
+        startWithErrantOldMaster(three(version));
+        rebuild(db1);
+        expectErasure(db1);
+
+        if (isAborted) {
+            heliograph("abort orders --server db1:3306");
+        } else {
+            db1.powerOff();
+        }
+        sim.expect("the copy ends", 1_000, () -> !sim.rebuilds.isCopying(db1));
+        db1.restart(false);
+
+        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("incomplete", "heliograph rebuild orders db1:3306");
+        assertThat(refusalOf("rejoin orders db1:3306")).containsExactly(Kind.OUT_OF_SERVICE);
+        rebuild(db1);
+        expectHealth();
+        assertThat(rebuildOf(db1).timeline()).extracting(Step::type).containsOnlyOnce(Step.Type.SAVED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_copy_is_refused_before_the_erasure_then_the_replica_returns_to_service(String version) {
+        start(three(version));
+        sim.rebuilds.outcome = CopyResult.Kind.REFUSED;
+
+        rebuild(last);
+
+        expect(last, Phase.FAILED);
+        expectHealth();
+    }
+
+    @Test
+    void when_no_supervisor_restarts_the_clone_then_a_condition_says_to_start_it() {
+        start(three(MYSQL));
+        sim.rebuilds.hasSupervisor = false;
+        rebuild(last);
+        expect(last, Phase.RESTARTING);
+
+        assertThat(messageOf(Condition.REBUILD_BLOCKED)).contains("db3:3306 is not running: start it");
+        last.restart(false);
+        expectHealth();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_dies_before_the_erasure_then_nothing_is_erased(String version) {
+        startWithErrantOldMaster(three(version));
+        sim.operator.pause(null, HOUR);
+        rebuild(db1);
+        expect(db1, Phase.SAVING);
+
+        sim.master().kill();
+
+        expect(db1, Phase.FAILED);
+        assertThat(sim.erasures.count()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_server_becomes_writable_at_the_last_moment_then_it_is_neither_erased_nor_incomplete(String version) {
+        startWithErrantOldMaster(three(version));
+        rebuild(db1);
+        expect(db1, Phase.COPYING);
+
+        db1.setWritable();
+        sim.safety.onOtherServerAt(db1);
+
+        expect(db1, Phase.FAILED);
+        assertThat(sim.erasures.count()).isZero();
+        assertThat(has(db1, Flag.INCOMPLETE)).isFalse();
+    }
+
+    @Test
+    void when_a_clone_would_send_acks_from_its_start_then_it_is_refused() {
+        start(three(MYSQL));
+        last.configureSemiSync(SimServers.DAY_MILLIS, true);
+        last.restart(true);
+        sim.run(4_000);
+
+        assertThat(refusalOf("rebuild orders db3:3306")).containsExactly(Kind.REPLICATION_SETTINGS);
+    }
+
+    @Test
+    void when_an_old_snapshot_marks_the_master_as_incomplete_then_it_can_be_published_but_not_erased() {
+        start(three(MYSQL));
+        rebuild(last);
+        expectErasure(last);
+        byte[] snapshot = sim.log.backup();
+        expectHealth();
+        heliograph("switchover orders --candidate db3:3306");
+        expectCompletion();
+
+        sim.operator.restore(snapshot);
+        sim.run(5_000);
+
+        assertThat(refusalOf("rebuild orders db3:3306")).isNotEmpty();
+        sim.log.commit(null, new Command.Acknowledge(Simulation.ALIAS, last.address()));
+        heliograph("publish orders db3:3306");
+    }
+
+    // ---- errant transactions
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_file_lacks_errant_transactions_then_the_operator_must_discard_them(String version) {
+        startWithErrantOldMaster(three(version));
+        db1.purgeBinaryLogs();
+        db1.writeAsAdmin(transaction -> {});
+        db1.setWaitsForAcks(false);
+
+        rebuild(db1);
+        expect(db1, Phase.FAILED);
+        assertThat(sim.erasures.count()).isZero();
+
+        heliograph("rebuild orders db1:3306 --discard-errant");
+        expectHealth();
+    }
+
+    @ParameterizedTest
+    @CsvSource({MYSQL + ", SAVING", MYSQL + ", COPYING", MARIADB + ", SAVING", MARIADB + ", COPYING"})
+    void when_a_privileged_client_writes_after_the_save_then_that_is_saved_too(String version, Phase phase) {
+        startWithErrantOldMaster(three(version));
+        db1.setWaitsForAcks(false);
+        rebuild(db1);
+        sim.expect("a save", 5_000, () -> sim.erasures.areSaved(db1.missingOn(sim.master())));
+        expect(db1, phase);
+
+        db1.writeAsAdmin(transaction -> {});
+        List<SimServer.Transaction> errant = db1.missingOn(sim.master());
+
+        expectHealth();
+        assertThat(errant).hasSize(3).matches(unused -> sim.erasures.areSaved(errant));
+    }
+
+    @ParameterizedTest
+    @CsvSource({MYSQL + ", true", MYSQL + ", false", MARIADB + ", true", MARIADB + ", false"})
+    void when_a_rebuilt_server_reuses_gtids_then_another_holder_stays_errant_and_is_saved_again(
+            String version, boolean isHolderDown) {
+        start(Setup.asynchronous(version, 4).timing(1_400, 0).rebuild());
+        Runnable heal = sim.network.isolate(List.of(Network.host(db1), Network.host(last)));
+        db1.write();
+        expectFailover();
+        if (isHolderDown) {
+            last.kill();
+        }
+        heal.run();
+        sim.expect("db1 cannot rejoin", 20_000, () -> has(db1, Flag.ERRANT));
+        heliograph("rebuild orders db1:3306 --discard-errant");
+        expect(db1, Phase.COMPLETED);
+        heliograph("switchover orders --candidate db1:3306");
+        expectMaster(db1);
+        expectCompletion();
+
+        sim.run(2_000);
+        last.restart(true);
+        sim.run(12_000);
+
+        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("db4:3306");
+        assertThat(ready().candidates()).doesNotContain(last.address());
+        List<SimServer.Transaction> errant = last.missingOn(db1);
+        rebuild(last);
+        expect(last, Phase.COMPLETED);
+        assertThat(errant).hasSize(1).matches(unused -> sim.erasures.areSaved(errant));
+    }
+
+    // ---- automatically
+
+    @ParameterizedTest
+    @CsvSource({MYSQL + ", true", MARIADB + ", true", MARIADB + ", false"})
+    void when_the_master_fails_again_and_again_then_the_cluster_heals_itself_each_time(
+            String version, boolean listsHistory) {
+        start(three(version).autoRebuild());
+        sim.rebuilds.listsHistory = listsHistory;
+
+        for (int round = 1; round <= 7; round++) {
+            SimServer old = sim.master();
+            sim.operator.prefer(sim.db(1 + round % 3));
+            failOverWithUnacknowledgedCommits().run();
+            if (round % 2 == 0) {
+                old.restart(false);
+            }
+            expectHealth();
+            assertThat(sim.erasures.count()).isEqualTo(round);
+        }
+        sim.safety.checkFinalMaster();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"without semi-sync", "after its restart", "after its fence"})
+    void when_the_old_master_has_been_written_to_then_it_is_left_to_the_operator(String when) {
+        start(three(MARIADB).autoRebuild());
+        Runnable heal = failOverWithUnacknowledgedCommits();
+        sim.operator.pause(null, 8_000);
+        if (when.equals("after its restart")) {
+            db1.restart(false);
+        } else if (when.equals("after its fence")) {
+            heal.run();
+            heal = () -> {};
+            sim.expect("db1 cannot rejoin", 6_000, () -> has(db1, Flag.ERRANT));
+        }
+
+        db1.setWaitsForAcks(false);
+        db1.writeAsAdmin(transaction -> {});
+        heal.run();
+
+        sim.expectAlways("no rebuild", 30_000, () -> rebuildOf(db1) == null);
+        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("not rebuilt automatically");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"pause", "maintenance", "no donor"})
+    void when_something_holds_an_automatic_rebuild_then_it_starts_afterwards(String hold) {
+        start(three(MYSQL).autoRebuild());
+        Runnable heal = failOverWithUnacknowledgedCommits();
+        if (hold.equals("no donor")) {
+            last.kill();
+            sim.after(21_000, () -> last.restart(true));
+        } else {
+            sim.operator.pause(hold.equals("pause") ? null : db1, 21_000);
+        }
+
+        heal.run();
+
+        sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
+        expectHealth();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_an_automatic_rebuild_has_failed_twice_then_no_leader_tries_again(String version) {
+        start(three(version).autoRebuild());
+        sim.rebuilds.outcome = CopyResult.Kind.FAILED;
+        failOverWithUnacknowledgedCommits().run();
+
+        sim.run(30_000);
+        sim.log.elect(sim.nodes.get(1));
+        sim.run(30_000);
+
+        assertThat(sim.erasures.count()).isEqualTo(2);
+        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("the donor is lost");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_next_failover_leaves_a_fresh_copy_ahead_then_both_servers_are_rebuilt(String version) {
+        start(Setup.semiSync(version, 4).timing(1_400, 0).autoRebuild());
+        failOverWithUnacknowledgedCommits().run();
+        expect(db1, Phase.CATCHING_UP);
+        db1.setApplierBlocked(true);
+        db1.freeze();
+        sim.run(3_000);
+        db1.thaw();
+        sim.run(2_000);
+        SimServer second = sim.master();
+
+        Runnable heal = sim.network.cut(
+                List.of(Network.host(second)),
+                sim.servers.all().stream()
+                        .filter(each -> each != db1 && each != second)
+                        .map(Network::host)
+                        .toList());
+        sim.run(300);
+        second.kill();
+        sim.expect("a failover", 12_000, () -> sim.master() != second && liveness.isServed());
+        heal.run();
+        db1.setApplierBlocked(false);
+        second.restart(false);
+
+        expectHealth();
+        assertThat(sim.erasures.count()).isEqualTo(3);
+    }
+
+    @Test
+    void when_the_group_is_restored_during_a_rebuild_then_nothing_more_is_erased() {
+        startWithErrantOldMaster(three(MYSQL).autoRebuild());
+        expect(db1, Phase.SAVING);
+
+        sim.operator.restore(sim.log.backup());
+        sim.run(5_000);
+
+        assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.PAUSED);
+        heliograph("resume");
+        sim.expectAlways("nothing is erased", 20_000, () -> sim.erasures.count() == 0);
+    }
+}

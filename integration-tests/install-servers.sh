@@ -4,11 +4,13 @@
 #   integration-tests/install-servers.sh [NAME...]
 #
 #   NAME  consul, zookeeper, mariadb, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, chromium, haproxy, pgbouncer, promtool,
-#         openssl, curl, jq, cc, namespaces (ip and nft), or packaging (what a release needs); all of them by default
+#         mariadb-backup, mysqlbinlog, sshd, openssl, curl, jq, cc, namespaces (ip and nft), or packaging (what a release needs); all of
+#         them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MySQL, promtool and Kubernetes into
-# integration-tests/.servers; MySQL 8 and Kubernetes need micromamba. The others are Debian packages and need root, or sudo without a
-# password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
+# integration-tests/.servers; MySQL 8, mysqlbinlog and Kubernetes need micromamba. The others are Debian packages and need root, or sudo
+# without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no
+# services.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -58,6 +60,9 @@ is_installed() {
     mysql-8.0) have_program MYSQLD_V8_0 mysqld-8.0 ;;
     mysql-8.4) have_program MYSQLD_V8_4 mysqld-8.4 ;;
     mysql-9) have_program MYSQLD mysqld-9 ;;
+    mariadb-backup) has mariadb-backup && has mbstream ;;
+    mysqlbinlog) [ -x "$servers/bin/mysqlbinlog" ] ;; # the one on the PATH may be MariaDB's
+    sshd) has sshd && has ssh ;;
     kubernetes) have_kubernetes ;;
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
     namespaces) has ip && has nft ;;
@@ -267,6 +272,15 @@ fetch_mysql_release() {
   fi
 }
 
+# MySQL's own mysqlbinlog and mysql. In Debian, these names are links to MariaDB's programs, which do not know MySQL's GTIDs.
+fetch_mysqlbinlog() {
+  say "downloading mysqlbinlog"
+  mkdir -p "$servers/bin"
+  rm -rf "$servers/mysql-client"
+  micromamba create -q -y -p "$servers/mysql-client" -c conda-forge mysql-client=8.4 >>"$log" 2>&1 &&
+    ln -sf ../mysql-client/bin/{mysql,mysqlbinlog} "$servers/bin" || say "cannot download mysqlbinlog: see $log"
+}
+
 # Debian has no API server, but conda-forge has. Keeps three programs, which need no other package, and no copy in the package cache.
 fetch_kubernetes() {
   local root="$servers/kubernetes"
@@ -282,7 +296,7 @@ fetch_kubernetes() {
 # --- main ---------------------------------------------------------------------------------------------------------
 
 all=(consul zookeeper mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes chromium haproxy pgbouncer promtool openssl curl jq cc
-  namespaces packaging)
+  mariadb-backup mysqlbinlog sshd namespaces packaging)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -304,6 +318,9 @@ for name in "$@"; do
     mysql-9) is_debian && fetch_mysql ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) has_micromamba "$name" && fetch_kubernetes ;;
+    mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;
+    mariadb-backup) packages+=(mariadb-backup) ;;
+    sshd) packages+=(openssh-server openssh-client) ;;
     mariadb) packages+=(mariadb-server) ;;
     chromium) packages+=(chromium chromium-driver) ;;
     cc) packages+=(gcc libc6-dev) ;;

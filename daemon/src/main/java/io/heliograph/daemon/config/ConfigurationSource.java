@@ -38,7 +38,8 @@ public final class ConfigurationSource {
     /** Variables of the start script, the command line, the hooks and the Compose file, which override no key. */
     private static final Pattern OTHER_VARIABLE = Pattern.compile(
             VARIABLE_PREFIX + "(HOME|JAVA_OPTS|CONFIG|ENDPOINTS|TOKEN|TOKEN_FILE|CACHE_DIR|CLI|SECONDS|IMAGE"
-                    + "|HOOK|ATTEMPT|CLUSTER|KIND|(OLD|NEW)_MASTER_(HOST|PORT))");
+                    + "|HOOK|ATTEMPT|CLUSTER|KIND|(OLD_MASTER|NEW_MASTER|SERVER|DONOR)_(HOST|PORT)"
+                    + "|PRODUCT|SERVER_STATE|(SERVER|ERRANT)_GTIDS)");
 
     private final Path file;
     private final Map<String, String> environment;

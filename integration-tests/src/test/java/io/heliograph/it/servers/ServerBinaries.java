@@ -55,6 +55,23 @@ public final class ServerBinaries {
         return find("mariadb", "MARIADB_INSTALL_DB", "mariadb-install-db");
     }
 
+    static Path mariadbBackup() {
+        return find("mariadb-backup", "MARIADB_BACKUP", "mariadb-backup").orElseThrow(() -> missing("mariadb-backup"));
+    }
+
+    /** MySQL's own program, with {@code mysql} beside it. On the PATH, these can be names of MariaDB's. */
+    static Path mysqlbinlog() {
+        requireListed("mysqlbinlog");
+        return installed()
+                .map(bin -> bin.resolve("mysqlbinlog"))
+                .filter(Files::isExecutable)
+                .orElseThrow(() -> missing("mysqlbinlog"));
+    }
+
+    static Path sshd() {
+        return find("sshd", "SSHD", "sshd").orElseThrow(() -> missing("sshd"));
+    }
+
     /** The directory that holds {@code postgres} and {@code initdb}. */
     static Optional<Path> postgresBin() {
         if (IN_CONTAINERS) {

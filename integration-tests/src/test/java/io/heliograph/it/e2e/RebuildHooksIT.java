@@ -1,0 +1,501 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.it.servers.ChildProcesses;
+import io.heliograph.it.servers.Commands;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MySqlServer;
+import io.heliograph.it.servers.RebuildHooks;
+import io.heliograph.it.servers.SshServer;
+import io.heliograph.testing.FreePorts;
+import io.heliograph.testing.Patience;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The shipped {@code pre-rebuild} and {@code rebuild} hooks on real servers, called as the leader calls them. */
+@Tag("ha")
+@Tag("standalone")
+@SuppressWarnings("NullAway.Init")
+class RebuildHooksIT {
+    private static final String TABLE = "create table t (id int auto_increment primary key, note text)";
+    private static final String ALL = "0-1:1-999999999,0-2:1-999999999,0-3:1-999999999,7-9:1-1";
+
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+
+    @TempDir
+    Path directory;
+
+    private MariaDbReplicas servers;
+    private RebuildHooks hooks;
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"V8_0", "V8_4"})
+    void when_mysql_has_crashed_then_its_errant_transactions_are_saved_unless_purged(MySqlServer.Release release)
+            throws Exception {
+        hooks = closeLater(RebuildHooks.forMySql());
+        MySqlServer server = closeLater(MySqlServer.start(release));
+        String uuid = server.query("select @@server_uuid");
+        server.run(
+                release.resetBinaryLogs(),
+                TABLE,
+                insert("replicated"),
+                "flush binary logs",
+                insert("plain"),
+                insert("between"));
+        server.run(
+                "create table copied as select 'selected' as note",
+                "flush binary logs",
+                "create table defined (a int)");
+        server.run("set binlog_transaction_compression = on", insert("compressed".repeat(50)));
+        server.run("xa start 'x'", insert("prepared"), "xa end 'x'", "xa prepare 'x'", "xa commit 'x'");
+        server.run(
+                "set binlog_format = statement",
+                insert("\n# at 4\nSET @@SESSION.GTID_NEXT= '" + uuid + ":99'/*!*/;\nCOMMIT/*!*/;\n# at 9\n"));
+        server.restart();
+
+        Run saved = save("MySQL", server.address(), uuid + ":3-3:5-10").exits(0);
+        assertThat(saved.values("gtids")).containsExactly(uuid + ":3-3", uuid + ":5-10");
+        assertThat(Commands.text(saved.file()))
+                .contains("'plain'", "'selected'", "table defined", "'compressedc", "'prepared'", uuid + ":99")
+                .doesNotContain("replicated", "between");
+        assertThat(save("MySQL", server.address(), uuid + ":10-10:99-99")
+                        .exits(1)
+                        .values("gtids"))
+                .containsExactly(uuid + ":10-10");
+
+        if (release == MySqlServer.Release.V8_4) {
+            server.run("set gtid_next = 'AUTOMATIC:repair'", insert("tagged"), "flush binary logs");
+            assertThat(save("MySQL", server.address(), uuid + ":repair:1-1")
+                            .exits(0)
+                            .values("gtids"))
+                    .containsExactly(uuid + ":repair:1-1");
+        }
+
+        server.run("purge binary logs to 'binlog.000003'");
+        save("MySQL", server.address(), uuid + ":5-10").fails(1, "purged");
+        save("MySQL", server.address(), uuid + ":6-10").exits(0);
+    }
+
+    @Test
+    void when_the_masters_transactions_follow_errant_ones_then_only_those_are_saved_unless_purged() throws Exception {
+        start(2);
+        servers.run(2, "insert into t values (-1, 'first')", "flush binary logs");
+        servers.run(1, insert("replicated"), insert("replicated"));
+        catchUp(2, 1);
+        servers.run(2, "create table defined (a text) engine = MyISAM", "insert into defined values ('second')");
+        servers.run(
+                2,
+                "set insert_id = 100",
+                insert(
+                        "\n# at 4\n#260101 10:00:00 server id 2  end_log_pos 9 \tGTID 0-2-99 trans\nCOMMIT/*!*/;\n# at 9\n"));
+        servers.run(1, insert("replicated"));
+        catchUp(2, 1);
+
+        Run saved = save(2, "0-2:1-6").exits(0);
+        assertThat(saved.values("gtids")).containsExactly("0-2:1-6");
+        assertThat(Commands.text(saved.file()))
+                .contains("first", "table defined", "second", "GTID 0-2-99")
+                .doesNotContain("replicated");
+        assertThat(Files.getPosixFilePermissions(saved.file())).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        assertThat(save(2, "0-2:1-6").exits(0).file()).isNotEqualTo(saved.file());
+        assertThat(save(2, "0-2:1-99").exits(1).values("gtids")).containsExactly("0-2:1-6");
+
+        await(() -> {
+            servers.run(2, "purge binary logs to 'binlog.000002'"); // has no effect before the binlog checkpoint
+            return servers.query(2, "show binary logs").equals("binlog.000002");
+        });
+        save(2, "0-2:1-6").fails(1, "purged");
+        save(2, "0-2:3-6").exits(0);
+
+        hooks.configure(
+                hooks.saveErrant(),
+                "site_cut() { mariadb-binlog \"$@\" | sed '/Xid = /,$d'; }; mariadb_binlog=site_cut");
+        assertThat(save(2, "0-2:3-6").exits(1).values("gtids"))
+                .as("the file lacks the last commit")
+                .containsExactly("0-2:3-5");
+    }
+
+    @Test
+    void when_a_crash_has_torn_a_binary_log_then_the_complete_transactions_are_saved() throws Exception {
+        start(1);
+        Path log = data(1).resolve("binlog.000001");
+        servers.run(1, insert("complete"));
+        long end = Files.size(log);
+        servers.run(1, insert("torn"));
+        servers.server(1).stop();
+        try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "rw")) {
+            file.setLength(file.length() - 5);
+            servers.server(1).startWithoutWaiting();
+            await(() -> servers.query(1, "select @@gtid_binlog_state").equals("0-1-2"));
+            assertThat(save(1, "0-1:2-3").exits(1).values("gtids")).containsExactly("0-1:2-2");
+
+            file.setLength(end + 25); // within the GTID event
+            assertThat(Commands.text(save(1, "0-1:2-2").exits(0).file())).contains("complete");
+        }
+    }
+
+    @Test
+    void when_the_donor_is_under_load_then_the_copy_replicates_survives_a_crash_and_can_be_promoted() throws Exception {
+        start(
+                3,
+                "--init-rpl-role=SLAVE",
+                "--rpl-semi-sync-slave-enabled",
+                "--event-scheduler=ON",
+                "--gtid-strict-mode");
+        servers.run(
+                1,
+                "set server_id = 3",
+                insert("earlier master"),
+                "set server_id = 9, gtid_domain_id = 7",
+                "create table u (a int)");
+        servers.run(
+                1,
+                "create event tick on schedule every 1 second do " + insert("event"),
+                "create event writer on schedule at now() do while not exists (select * from u) do " + insert("load")
+                        + "; do sleep(0.002); end while");
+
+        for (int donor : List.of(1, 3)) {
+            servers.run(2, "stop slave", insert("errant"));
+            Run run = rebuild(2, donor, "running", ALL).exits(0);
+
+            assertThat(run.values("progress")).isNotEmpty().allMatch(line -> line.matches("\\d+ [1-9]\\d+"));
+            assertThat(servers.query(2, "select @@read_only")).isIn("1", "ON");
+            assertThat(servers.query(2, "select status from mysql.event where name = 'tick'"))
+                    .isEqualTo("SLAVESIDE_DISABLED");
+            // each transaction of domain 0 is a row, except for one table and two events
+            String last = "0-1-" + servers.query(2, "select count(*) + 3 from t");
+            servers.server(2).stop();
+            servers.server(2).startWithoutWaiting();
+            await(() -> servers.query(2, "select 1").equals("1"));
+            assertThat(servers.query(2, "select @@gtid_slave_pos")).isEqualTo(last + ",7-9-1");
+            assertThat(servers.query(2, "select @@gtid_binlog_pos")).isEqualTo(last + ",7-9-1");
+            assertThat(servers.query(2, "select @@gtid_binlog_state").split(","))
+                    .containsExactlyInAnyOrder("0-3-2", last, "7-9-1");
+            assertThat(servers.query(1, "select @@gtid_binlog_pos"))
+                    .as("the load goes on")
+                    .doesNotContain(last + ",");
+            servers.repoint(2, 1);
+            catchUp(2, 1);
+        }
+
+        servers.run(1, "drop event tick", "insert into u values (1)");
+        await(() -> servers.query(1, "select count(*) from mysql.event").equals("0"));
+        catchUp(2, 1);
+        catchUp(3, 1);
+        assertThat(rows(2)).isEqualTo(rows(1));
+        servers.promote(2);
+        servers.repoint(3, 2);
+        servers.run(2, insert("promoted"));
+        catchUp(3, 2);
+        assertThat(rows(3)).isEqualTo(rows(2));
+    }
+
+    @Test
+    void when_a_check_fails_then_the_server_is_not_even_stopped() throws Exception {
+        start(2);
+        servers.run(1, "create user weak@localhost");
+        catchUp(2, 1);
+        servers.run(2, "set global max_connections = 33");
+
+        rebuild(2, 2, "running", ALL).fails(69, "is the donor");
+        run(hooks.rebuild(), servers.server(2).address(), Map.of("PRODUCT", "MySQL", "SERVER_STATE", "running"))
+                .fails(69, "not MariaDB");
+        String target = servers.server(2).address().split(":")[1];
+        Map<String, String> causes = Map.of(
+                "remote() { ssh -F none -p " + FreePorts.next() + " \"$1\" \"$3\"; }",
+                "Connection refused",
+                "remote() { [ $2 != " + target + " ] || { echo no route; exit 255; }; sh -c \"$3\"; }",
+                "no route",
+                "data_directory() { echo " + data(1) + "; }",
+                "check data_directory",
+                "server_program() { no-such-program; }",
+                "not found",
+                "eval \"site_$(declare -f server_program)\"; server_program() { site_server_program \"$@\" --read-only=0; }",
+                "would start writable",
+                "eval \"site_$(declare -f server_program)\"; server_program() { site_server_program \"$@\" --server-id=1; }",
+                "same server_id",
+                "eval \"site_$(declare -f client_options)\"; client_options() { site_client_options \"$@\"; echo --user=weak; }",
+                "RELOAD",
+                "stop_server() { false; }",
+                "cannot stop");
+        Path settings = Path.of(hooks.rebuild() + ".conf");
+        String working = Files.readString(settings);
+        for (Map.Entry<String, String> cause : causes.entrySet()) {
+            Files.writeString(settings, working + cause.getKey());
+            rebuild(2, 1, "running", ALL).fails(69, cause.getValue());
+        }
+        Files.writeString(settings, working);
+
+        rebuild(2, 1, "stopped", "").fails(75, "is running");
+        rebuild(2, 1, "running", "").fails(75, "0-1-2");
+        rebuild(2, 1, "running", "0-1:1-1,0-2:1-9").fails(75, "0-1-2");
+        servers.run(2, "set global read_only = 0");
+        rebuild(2, 1, "running", ALL).fails(75, "is writable");
+        servers.server(2).pause();
+        rebuild(2, 1, "stopped", "").fails(75, "is running");
+        servers.server(2).resume();
+        assertThat(servers.query(2, "select @@max_connections")).isEqualTo("33");
+        servers.server(2).stop();
+        rebuild(2, 1, "running", ALL).fails(75, "is stopped");
+    }
+
+    @Test
+    void when_a_privileged_client_writes_after_the_check_then_nothing_is_erased() throws Exception {
+        start(2);
+        int last = 1;
+        for (String signal : List.of("TERM", "KILL")) {
+            hooks.configure(
+                    hooks.rebuild(),
+                    "stop_server() { sql 'insert into heliograph.t values ()'; site_kill $1 $2 " + signal + "; }");
+            rebuild(2, 1, "running", "0-1:1-1,0-2:1-" + last).fails(75, "committed 0-2-" + (last + 1));
+            assertThat(servers.query(2, "select count(*) from t")).isEqualTo(String.valueOf(last++));
+        }
+        hooks.configure(hooks.rebuild(), "stop_server() { site_kill $1 $2 KILL; }");
+        rebuild(2, 1, "running", "0-1:1-1,0-2:1-3").exits(0);
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    @Test
+    void when_the_backup_fails_then_the_server_cannot_start_and_a_rerun_replaces_its_logs_elsewhere() throws Exception {
+        Path logs = Files.createDirectory(directory.resolve("logs"));
+        start(2, "--log-bin=../binlog", "--relay-log=" + logs.resolve("relay"), "--master-info-file=../master.info");
+        Path parent = data(2).resolve("..");
+        servers.run(2, insert("errant"), "flush binary logs");
+        List<Path> old =
+                List.of(parent.resolve("binlog.000002"), parent.resolve("master.info"), logs.resolve("relay.000002"));
+        assertThat(old).allMatch(Files::exists);
+        hooks.configure(
+                hooks.rebuild(), "mariadb-backup() { command mariadb-backup \"$@\" && [[ $* != *--backup* ]]; }");
+
+        rebuild(2, 1, "running", ALL).fails(1, "cannot back up");
+        assertCannotStart(servers.server(2));
+
+        hooks.configure(hooks.rebuild(), "unset -f mariadb-backup");
+        rebuild(2, 1, "stopped", "").exits(0);
+        assertThat(old).noneMatch(Files::exists);
+        assertThat(servers.query(2, "select @@gtid_binlog_state")).isEqualTo("0-1-1");
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    @Test
+    void when_a_run_over_ssh_is_killed_then_its_remote_parts_end_and_the_waiting_run_repairs_the_server()
+            throws Exception {
+        start(2);
+        Path data = data(2);
+        Path pidFile = Path.of(servers.query(2, "select @@pid_file"));
+        servers.run(2, insert("errant"));
+        SshServer ssh = closeLater(SshServer.start());
+        Path settings = Path.of(hooks.rebuild() + ".conf");
+        Files.writeString(
+                settings,
+                Files.readString(settings).replaceAll("(?m)^remote.*", "ssh_config=" + ssh.clientConfiguration()));
+        hooks.configure(hooks.rebuild(), "start_server() { server_program \"$@\" & }");
+        resources.push(() -> {
+            if (Files.exists(pidFile)) {
+                ProcessHandle.of(pid(pidFile)).ifPresent(ProcessHandle::destroyForcibly);
+            }
+        });
+
+        // Each run hangs silently in a later step: the backup on the donor, its preparation, the last rename.
+        Run previous = null;
+        long hanging = 0;
+        for (String step : List.of("mariadb-backup --backup", "mariadb-backup --prepare", "mv rebuild/mysql", "")) {
+            Path hangs = Files.createTempFile(directory, "hangs", ".pid");
+            hooks.configure(hooks.rebuild(), "unset -f mariadb-backup mv");
+            if (!step.isEmpty()) {
+                String[] words = step.split(" ");
+                hooks.configure(
+                        hooks.rebuild(),
+                        "%1$s() { [[ $* != *%2$s* ]] || sh -c 'echo $$ >%3$s; exec sleep 900'; command %1$s \"$@\"; }"
+                                .formatted(words[0], words[1], hangs));
+            }
+            Run run = rebuild(2, 1, previous == null ? "running" : "stopped", ALL);
+            if (previous != null) {
+                await(() -> run.text().contains("waiting for another rebuild"));
+                assertCannotStart(servers.server(2));
+                assertThat(run.values("progress")).isEmpty();
+                previous.kill();
+                Path process = Path.of("/proc/" + hanging, "cwd");
+                await(() -> !Files.exists(process));
+            }
+            if (step.isEmpty()) {
+                run.exits(0);
+            } else {
+                await(() -> Files.size(hangs) > 0 || !run.process().isAlive());
+                assertThat(hangs).as(run.text()).isNotEmptyFile();
+                hanging = pid(hangs);
+            }
+            previous = run;
+        }
+
+        Commands.run(List.of("flock", "--nonblock", data.toString(), "true"));
+        servers.repoint(2, 1);
+        servers.run(1, insert("later"));
+        catchUp(2, 1);
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    private void assertCannotStart(MariaDbServer server) {
+        String script = ". \"$0.conf\"; ! server_program " + server.address().replace(':', ' ');
+        assertThat(Commands.run(List.of("bash", "-c", script, hooks.rebuild().toString())))
+                .contains("Can't open and lock privilege tables");
+    }
+
+    private static long pid(Path file) throws IOException {
+        return Long.parseLong(Files.readString(file).strip());
+    }
+
+    /** Afterwards, every server has one transaction, 0-1-1. */
+    private void start(int count, String... options) throws Exception {
+        String all = "--read-only --log-bin=binlog " + String.join(" ", options);
+        servers = closeLater(MariaDbReplicas.start(count, all.split(" ")));
+        hooks = closeLater(RebuildHooks.forMariaDb(
+                IntStream.rangeClosed(1, count).mapToObj(servers::server).toList()));
+        servers.run(1, "set global read_only = 0", TABLE);
+        for (int replica = 2; replica <= count; replica++) {
+            catchUp(replica, 1);
+        }
+    }
+
+    private <T extends AutoCloseable> T closeLater(T resource) {
+        resources.push(resource);
+        return resource;
+    }
+
+    private static String insert(String note) {
+        return "insert into t (note) values (\"" + note + "\")";
+    }
+
+    private Path data(int server) throws SQLException {
+        return Path.of(servers.query(server, "select @@datadir"));
+    }
+
+    private String rows(int server) throws SQLException {
+        return servers.query(server, "select concat(count(*), ' ', bit_xor(crc32(concat(id, note)))) from t");
+    }
+
+    private void catchUp(int replica, int source) throws SQLException {
+        String position = servers.query(source, "select @@gtid_binlog_pos");
+        assertThat(servers.query(
+                        replica,
+                        "select master_gtid_wait('%s', %d)"
+                                .formatted(position, Patience.seconds(30).toSeconds())))
+                .as("server %d reaches %s", replica, position)
+                .isEqualTo("0");
+    }
+
+    private static void await(Callable<Boolean> condition) {
+        Awaitility.await()
+                .atMost(Patience.seconds(60))
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .until(condition);
+    }
+
+    private Run save(int server, String errant) throws IOException {
+        return save("MariaDB", servers.server(server).address(), errant);
+    }
+
+    private Run save(String product, String address, String errant) throws IOException {
+        return run(hooks.saveErrant(), address, Map.of("PRODUCT", product, "ERRANT_GTIDS", errant));
+    }
+
+    private Run rebuild(int server, int donor, String state, String gtids) throws IOException {
+        String[] from = servers.server(donor).address().split(":");
+        return run(
+                hooks.rebuild(),
+                servers.server(server).address(),
+                Map.of(
+                        "PRODUCT",
+                        "MariaDB",
+                        "DONOR_HOST",
+                        from[0],
+                        "DONOR_PORT",
+                        from[1],
+                        "SERVER_STATE",
+                        state,
+                        "SERVER_GTIDS",
+                        gtids));
+    }
+
+    private Run run(Path hook, String address, Map<String, String> variables) throws IOException {
+        String[] server = address.split(":");
+        Path output = Files.createTempFile(directory, "hook", ".log");
+        ProcessBuilder builder = new ProcessBuilder(hook.toString(), "orders", server[0], server[1]);
+        builder.environment().clear();
+        builder.environment().put("PATH", "/usr/local/bin:/usr/bin:/bin");
+        variables.forEach((name, value) -> builder.environment().put("HELIOGRAPH_" + name, value));
+        Run run = new Run(
+                builder.redirectErrorStream(true)
+                        .redirectOutput(output.toFile())
+                        .start(),
+                output);
+        ChildProcesses.killAtExit(run.process().toHandle());
+        resources.push(run::kill);
+        return run;
+    }
+
+    private record Run(Process process, Path output) {
+        Run exits(int code) throws InterruptedException {
+            assertThat(process.waitFor(Patience.seconds(90).toSeconds(), TimeUnit.SECONDS))
+                    .as(this::text)
+                    .isTrue();
+            assertThat(process.exitValue()).as(this::text).isEqualTo(code);
+            return this;
+        }
+
+        /** The leader shows only the last line. */
+        void fails(int code, String cause) throws InterruptedException {
+            assertThat(exits(code).text().lines()).last().asString().contains(cause);
+        }
+
+        String text() {
+            return Commands.text(output);
+        }
+
+        List<String> values(String name) {
+            return text().lines()
+                    .filter(line -> line.startsWith(name + ": "))
+                    .map(line -> line.substring(name.length() + 2))
+                    .toList();
+        }
+
+        Path file() {
+            return Path.of(values("file").get(0));
+        }
+
+        void kill() {
+            if (process.isAlive()) {
+                List<ProcessHandle> descendants = process.descendants().toList();
+                process.destroyForcibly();
+                descendants.forEach(ProcessHandle::destroyForcibly);
+            }
+        }
+    }
+}

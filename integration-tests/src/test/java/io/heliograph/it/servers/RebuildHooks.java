@@ -1,0 +1,123 @@
+package io.heliograph.it.servers;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Links to the shipped {@code pre-rebuild} and {@code rebuild} hooks, with settings for the tests' servers. A local shell takes the place of
+ * ssh, and this object that of systemd, so a test can still kill or pause a server that was rebuilt.
+ */
+public final class RebuildHooks implements AutoCloseable {
+    private final TestDirectory directory = TestDirectory.create("rebuild-hooks");
+    private final ScheduledExecutorService supervisor = Executors.newSingleThreadScheduledExecutor();
+
+    private RebuildHooks() throws IOException {
+        for (Path hook : List.of(saveErrant(), rebuild())) {
+            Files.createSymbolicLink(
+                    hook,
+                    Documentation.file("deploy/hooks/" + hook.getFileName()).toAbsolutePath());
+            configure(hook, "site_directory='" + directory.path() + "'");
+        }
+        Files.writeString(
+                directory.path().resolve("client.cnf"),
+                "[client]\nuser=" + Databases.USER + "\npassword=" + Databases.PASSWORD + "\n");
+        configure(
+                saveErrant(),
+                """
+                save_directory="$site_directory/errant"
+                client_options() { echo "--defaults-file=$site_directory/client.cnf"; }
+                """);
+        configure(
+                rebuild(),
+                """
+                site_option() { tr '\\0' '\\n' <"$site_directory/$1:$2" | sed -n "s/^--$3=//p"; }
+                site_kill() { kill "-$3" "$(cat "$(site_option "$1" "$2" pid-file)")" || true; }
+                remote() { sh -c "$3"; }
+                stop_server() { ! is_running || site_kill "$1" "$2" TERM; }
+                start_server() { touch "$site_directory/$1:$2.start"; }
+                data_directory() { site_option "$1" "$2" datadir; }
+                client_options() { printf '%s\\n' --no-defaults --user=root "--socket=$(site_option "$1" "$2" socket)"; }
+                server_program() { mapfile -d '' site_command <"$site_directory/$1:$2" && "${site_command[@]}" "${@:3}"; }
+                """);
+    }
+
+    /** Installs {@link #saveErrant} for any {@link MySqlServer}. Skips or fails the test if mysqlbinlog is not installed. */
+    public static RebuildHooks forMySql() throws IOException {
+        Path binlog = ServerBinaries.mysqlbinlog();
+        RebuildHooks hooks = new RebuildHooks();
+        hooks.configure(
+                hooks.saveErrant(), "mysqlbinlog='%s' mysql='%s'".formatted(binlog, binlog.resolveSibling("mysql")));
+        return hooks;
+    }
+
+    /**
+     * Installs both hooks. Skips or fails the test if mariadb-backup is not installed.
+     *
+     * @param servers running; the hook rebuilds only those that were started with {@code --read-only} and {@code --log-bin}
+     */
+    public static RebuildHooks forMariaDb(List<MariaDbServer> servers) throws IOException, SQLException {
+        ServerBinaries.mariadbBackup();
+        RebuildHooks hooks = new RebuildHooks();
+        for (MariaDbServer server : servers) {
+            hooks.supervise(server);
+        }
+        return hooks;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // the hook reports a server that does not start
+    private void supervise(MariaDbServer server) throws IOException, SQLException {
+        try (Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+                Statement statement = connection.createStatement();
+                ResultSet result = statement.executeQuery("select @@pid_file")) {
+            result.next();
+            String pid = Files.readString(Path.of(result.getString(1))).strip();
+            Files.write(
+                    directory.path().resolve(server.address()), Files.readAllBytes(Path.of("/proc", pid, "cmdline")));
+        }
+        Path request = directory.path().resolve(server.address() + ".start");
+        supervisor.scheduleWithFixedDelay(
+                () -> {
+                    if (request.toFile().delete()) {
+                        server.stop();
+                        server.startWithoutWaiting();
+                    }
+                },
+                0,
+                50,
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** The program for {@code hooks.pre-rebuild}. */
+    public Path saveErrant() {
+        return directory.path().resolve("heliograph-save-errant");
+    }
+
+    /** The program for {@code hooks.rebuild}. */
+    public Path rebuild() {
+        return directory.path().resolve("heliograph-mariadb-backup");
+    }
+
+    /** Appends shell code to the settings of one of the two programs, where it overrides earlier definitions. */
+    public void configure(Path hook, String settings) throws IOException {
+        Files.writeString(
+                Path.of(hook + ".conf"), settings + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+
+    /** Also deletes the saved transactions. */
+    @Override
+    public void close() {
+        supervisor.shutdownNow();
+        directory.close();
+    }
+}

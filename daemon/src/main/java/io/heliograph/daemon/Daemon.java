@@ -266,6 +266,8 @@ public final class Daemon implements AutoCloseable {
         programs.compute(Hook.FENCE, (hook, none) -> hooks.fence());
         programs.compute(Hook.PRE_PROMOTE, (hook, none) -> hooks.prePromote());
         programs.compute(Hook.POST_PROMOTE, (hook, none) -> hooks.postPromote());
+        programs.compute(Hook.PRE_REBUILD, (hook, none) -> hooks.preRebuild());
+        programs.compute(Hook.REBUILD, (hook, none) -> hooks.rebuild());
         return programs;
     }
 

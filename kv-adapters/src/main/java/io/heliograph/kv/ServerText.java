@@ -70,6 +70,12 @@ public final class ServerText {
             1593 13117=Fatal replication error, such as equal server ids
             1594 1595 13121 13122=Relay log read or write failure
             1947 1950=GTID conflicts with the binary log
+            3634=Another clone is running
+            3707=No supervisor restarts the server
+            3862=The donor of the clone failed, or refused the login
+            3864 3865 3866=The donor has another version, operating system or platform
+            3867 3868 3869 3870=The donor has other character sets, settings or plugins
+            1158 1159 1160 1161=Network error
             3857=A backup holds the instance lock
             2002 2003=Can't connect to server
             2005=Unknown server host

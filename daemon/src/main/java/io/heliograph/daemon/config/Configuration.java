@@ -213,23 +213,27 @@ public record Configuration(
     }
 
     /**
-     * Programs that the leader runs in each switchover and failover ([hooks.md](../how-to/hooks.md)). Set the same on every node.
+     * Programs that the leader runs in a switchover, failover or rebuild ([hooks.md](../how-to/hooks.md)). Set the same on every node.
      *
      * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is forced.
      * @param fence Runs in a failover. Exit code 0 means that the old master is stopped or isolated. A failure blocks a failover that may lose
      *     data.
      * @param prePromote Runs after the old master is fenced. A failure rolls a switchover back, and blocks a failover.
      * @param postPromote Runs after a master has become writable, also after a rollback. A failure is only recorded.
-     * @param timeout A hook that runs longer is killed, and has failed.
+     * @param preRebuild Saves the errant transactions of a server before a rebuild erases it. A failure ends the rebuild.
+     * @param rebuild Replaces the data of a server that does not have MySQL's clone plugin.
+     * @param timeout A hook that runs longer is killed, and has failed. `pre-rebuild` and `rebuild` have no timeout.
      */
     public record Hooks(
             @Key @Nullable Path preFailover,
             @Key @Nullable Path fence,
             @Key @Nullable Path prePromote,
             @Key @Nullable Path postPromote,
+            @Key @Nullable Path preRebuild,
+            @Key @Nullable Path rebuild,
             @Key(fallback = "30s", range = "1s to 600s") Duration timeout) {
         /** No hooks. */
-        public static final Hooks NONE = new Hooks(null, null, null, null, Duration.ofSeconds(30));
+        public static final Hooks NONE = new Hooks(null, null, null, null, null, null, Duration.ofSeconds(30));
     }
 
     /** Payload format of a webhook. */

@@ -304,6 +304,8 @@ public final class ConfigurationLoader {
         checkProgram(at, "fence", hooks.fence());
         checkProgram(at, "pre-promote", hooks.prePromote());
         checkProgram(at, "post-promote", hooks.postPromote());
+        checkProgram(at, "pre-rebuild", hooks.preRebuild());
+        checkProgram(at, "rebuild", hooks.rebuild());
         return hooks;
     }
 

@@ -89,6 +89,13 @@ public final class GtidSet {
         return subtract(subtract(other));
     }
 
+    /** The same transactions, with adjacent intervals joined. */
+    public GtidSet compacted() {
+        Map<String, Long> ends = new HashMap<>();
+        origins().forEach((origin, intervals) -> ends.put(origin, last(intervals)));
+        return upTo(ends).intersection(new GtidSet(origins(), null));
+    }
+
     /** The last transaction of each origin. */
     GtidSet lastOfEachOrigin() {
         Map<String, List<long[]>> ends = new HashMap<>(origins());

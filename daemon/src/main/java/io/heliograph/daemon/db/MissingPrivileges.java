@@ -3,12 +3,13 @@ package io.heliograph.daemon.db;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The global privileges that this node's user lacks on one MySQL or MariaDB server.
+ * The privileges that this node's user lacks on one MySQL or MariaDB server.
  *
- * @param names as {@code show grants} prints them
+ * @param names as {@code show grants} prints them; one that is not global includes its object, as in {@code select on mysql.user}
  * @param user the account, as {@code 'name'@'host'}
  */
 public record MissingPrivileges(List<String> names, String user) {
@@ -31,12 +32,26 @@ public record MissingPrivileges(List<String> names, String user) {
     }
 
     public String grant() {
-        return "grant " + String.join(", ", names).toLowerCase(Locale.ROOT) + " on *.* to " + user;
+        String global = names.stream().filter(name -> !name.contains(" on ")).collect(Collectors.joining(", "));
+        return Stream.concat(
+                        global.isEmpty() ? Stream.empty() : Stream.of(global + " on *.*"),
+                        names.stream().filter(name -> name.contains(" on ")))
+                .map(what -> "grant " + what.toLowerCase(Locale.ROOT) + " to " + user)
+                .collect(Collectors.joining("; "));
     }
 
     /** The server has chosen the account's host, so the grant must neither run on another server nor replicate to one. */
     public String advice() {
-        return "run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant();
+        return advice("doctor");
+    }
+
+    private String advice(String command) {
+        return "run heliograph " + command + ", or on that server only: set sql_log_bin = 0; " + grant();
+    }
+
+    /** As {@link #message}, for the privileges that only a clone needs. */
+    public String cloneMessage(HostPort server) {
+        return "missing privileges for a clone on " + server + "; " + advice("doctor --rebuild");
     }
 
     public String message(HostPort server) {

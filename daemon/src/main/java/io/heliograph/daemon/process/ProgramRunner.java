@@ -17,11 +17,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs programs as child processes, with a timeout. A program inherits nothing from the node's environment, which can hold secrets.
+ * Runs programs as child processes. A program inherits nothing from the node's environment, which can hold secrets.
  *
- * <p>Threads: any; only {@link #close} blocks. A running program holds no thread but the JDK's reaper of its process, so that any number of
+ * <p>Threads: any; only {@link #close} and {@link #recentOutput} block. A running program holds no thread but the JDK's reaper of its process, so that any number of
  * hanging programs delays no other. Its input and output are files, because pipes would need a writer and a reader.
  */
 public final class ProgramRunner implements AutoCloseable {
@@ -32,13 +33,35 @@ public final class ProgramRunner implements AutoCloseable {
     private static final int MAX_LINE = 200;
     private static final int TAIL_BYTES = 4096;
 
-    private final Duration timeout;
+    private static final int RESULT_BYTES = 1 << 20;
+
+    /**
+     * How a program has ended.
+     *
+     * @param code its exit code, {@link #NOT_STARTED} or {@link #KILLED}
+     * @param failure empty if it has exited with 0; otherwise one line with the reason and the last line of its output
+     * @param output after a success, the lines that begin in its last MiB, not sanitised; otherwise empty
+     */
+    public record Exit(int code, String failure, String output) {
+        public static final int NOT_STARTED = -1;
+        public static final int KILLED = -2;
+    }
+
+    private final @Nullable Duration timeout;
     private final String timeoutKey;
     private final ExecutorService starts = pool("program-start", 4);
     /** Apart from the starts, because finding the descendants of a process reads the whole process table. */
     private final ExecutorService kills = pool("program-kill", 2);
     /** By id. Completed with the reason to kill the program; empty if it has exited. */
     private final Map<String, CompletableFuture<String>> ends = new ConcurrentHashMap<>();
+
+    private final Map<String, File> outputs = new ConcurrentHashMap<>();
+
+    /** Without a timeout. */
+    public ProgramRunner() {
+        this.timeout = null;
+        this.timeoutKey = "";
+    }
 
     /**
      * @param timeout a program that runs longer is killed with its descendants
@@ -71,6 +94,12 @@ public final class ProgramRunner implements AutoCloseable {
      * @return empty if it exits with 0; otherwise one line with the reason and the last line of its output
      */
     public CompletableFuture<String> run(String id, List<String> command, Map<String, String> variables, String input) {
+        return execute(id, command, variables, input).thenApply(Exit::failure);
+    }
+
+    /** As {@link #run}, with the exit code and the output. */
+    public CompletableFuture<Exit> execute(
+            String id, List<String> command, Map<String, String> variables, String input) {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
@@ -78,7 +107,11 @@ public final class ProgramRunner implements AutoCloseable {
         CompletableFuture<String> end = new CompletableFuture<>();
         ends.put(id, end);
         return CompletableFuture.completedFuture(id)
-                .thenComposeAsync(unused -> end.isDone() ? end : start(builder, input, end), starts)
+                .thenComposeAsync(
+                        unused -> end.isDone()
+                                ? end.thenApply(ProgramRunner::notStarted)
+                                : start(id, builder, input, end),
+                        starts)
                 .whenComplete((failure, thrown) -> ends.remove(id, end));
     }
 
@@ -90,7 +123,23 @@ public final class ProgramRunner implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<String> start(ProcessBuilder builder, String input, CompletableFuture<String> end) {
+    /** The finished lines in the last 4 KiB of a running program's output, not sanitised; empty if it is not running. */
+    public String recentOutput(String id) {
+        File output = outputs.get(id);
+        try {
+            String text = output == null ? "" : lastLines(output, TAIL_BYTES);
+            return text.substring(0, text.lastIndexOf('\n') + 1);
+        } catch (IOException e) {
+            return ""; // it has just ended
+        }
+    }
+
+    private static Exit notStarted(String reason) {
+        return new Exit(Exit.NOT_STARTED, reason, "");
+    }
+
+    private CompletableFuture<Exit> start(
+            String id, ProcessBuilder builder, String input, CompletableFuture<String> end) {
         File output = null;
         try {
             output = Files.createTempFile("heliograph-output", ".txt").toFile();
@@ -98,7 +147,7 @@ public final class ProgramRunner implements AutoCloseable {
             try {
                 builder.redirectInput(Files.write(file, input.getBytes(StandardCharsets.UTF_8))
                         .toFile());
-                return supervise(builder.redirectOutput(output).start(), output, end);
+                return supervise(id, builder.redirectOutput(output).start(), output, end);
             } finally {
                 file.toFile().delete(); // the process has it open
             }
@@ -106,24 +155,55 @@ public final class ProgramRunner implements AutoCloseable {
             if (output != null) {
                 output.delete();
             }
-            return CompletableFuture.completedFuture(SafeText.line(String.valueOf(e.getMessage())));
+            return CompletableFuture.completedFuture(notStarted(SafeText.line(String.valueOf(e.getMessage()))));
         }
     }
 
-    private CompletableFuture<String> supervise(Process process, File output, CompletableFuture<String> end) {
+    private CompletableFuture<Exit> supervise(String id, Process process, File output, CompletableFuture<String> end) {
         process.onExit().thenRun(() -> end.complete(""));
-        end.completeOnTimeout(
-                "timed out after " + timeout.toSeconds() + " s (" + timeoutKey + ")",
-                timeout.toMillis(),
-                TimeUnit.MILLISECONDS);
+        outputs.put(id, output);
+        if (timeout != null) {
+            end.completeOnTimeout(
+                    "timed out after " + timeout.toSeconds() + " s (" + timeoutKey + ")",
+                    timeout.toMillis(),
+                    TimeUnit.MILLISECONDS);
+        }
         limitOutput(output, end);
         return end.thenCompose(reason -> reason.isEmpty()
-                        ? CompletableFuture.completedFuture(
-                                process.exitValue() == 0 ? "" : "exit code " + process.exitValue())
+                        ? CompletableFuture.completedFuture(exited(process.exitValue(), output))
                         : CompletableFuture.runAsync(() -> destroy(process), kills)
-                                .thenApply(done -> reason))
-                .thenApply(failure -> failure.isEmpty() ? "" : failure + lastLine(output))
-                .whenComplete((failure, thrown) -> output.delete());
+                                .thenApply(done -> new Exit(Exit.KILLED, reason + lastLine(output), "")))
+                .whenComplete((exit, thrown) -> {
+                    outputs.remove(id, output);
+                    output.delete();
+                });
+    }
+
+    private static Exit exited(int code, File output) {
+        try {
+            return code == 0
+                    ? new Exit(0, "", lastLines(output, RESULT_BYTES))
+                    : new Exit(code, "exit code " + code + lastLine(output), "");
+        } catch (IOException e) {
+            return new Exit(0, "", ""); // a cleaner of temporary files must not turn a success into a failure
+        }
+    }
+
+    /** Omits a line whose beginning is cut off. */
+    private static String lastLines(File output, int maxBytes) throws IOException {
+        byte[] tail = tail(output, maxBytes + 1);
+        String text = new String(tail, StandardCharsets.UTF_8);
+        return tail.length > maxBytes ? text.replaceFirst("[^\n]*\n?", "") : text;
+    }
+
+    private static byte[] tail(File output, int maxBytes) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(output, "r")) {
+            long length = file.length();
+            byte[] tail = new byte[(int) Math.min(length, maxBytes)];
+            file.seek(length - tail.length);
+            file.readFully(tail);
+            return tail;
+        }
     }
 
     private static void limitOutput(File output, CompletableFuture<String> end) {
@@ -144,10 +224,8 @@ public final class ProgramRunner implements AutoCloseable {
 
     /** A colon and the last line of the output, sanitised and truncated; empty if there is none. */
     private static String lastLine(File output) {
-        try (RandomAccessFile file = new RandomAccessFile(output, "r")) {
-            byte[] tail = new byte[TAIL_BYTES];
-            file.seek(Math.max(0, file.length() - TAIL_BYTES));
-            String text = new String(tail, 0, Math.max(0, file.read(tail)), StandardCharsets.UTF_8).strip();
+        try {
+            String text = new String(tail(output, TAIL_BYTES), StandardCharsets.UTF_8).strip();
             String line = text.substring(text.lastIndexOf('\n') + 1);
             return line.isEmpty() ? "" : ": " + SafeText.line(line.substring(0, Math.min(line.length(), MAX_LINE)));
         } catch (IOException e) {

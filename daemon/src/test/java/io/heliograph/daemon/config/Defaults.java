@@ -21,7 +21,7 @@ public final class Defaults {
     public static final Log LOG = new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT);
     public static final Notifications NOTIFICATIONS =
             new Notifications(null, null, NotificationForm.EVENT, null, null, Duration.ofSeconds(10));
-    public static final Hooks HOOKS = new Hooks(null, null, null, null, Duration.ofSeconds(30));
+    public static final Hooks HOOKS = new Hooks(null, null, null, null, null, null, Duration.ofSeconds(30));
     public static final Topology TOPOLOGY = new Topology(
             Duration.ofSeconds(5), Duration.ZERO, 10, Duration.ofMinutes(10), null, null, null, null, Map.of());
 

@@ -99,14 +99,20 @@ final class AdminSession implements AutoCloseable {
     }
 
     private ServerSession reconnect() throws ServerError, IOException {
+        ServerSession open = open();
+        if (isLocking) {
+            lock(open);
+        }
+        return open;
+    }
+
+    /** Connects without taking {@value #LOCK}. A caller with a lock of its own uses this and {@link #refresh} instead of {@link #status}. */
+    ServerSession open() throws ServerError, IOException {
         ServerSession open = connect();
         session = open;
         if (isClosed) {
             open.close();
             throw new NotSent("the connection is closed");
-        }
-        if (isLocking) {
-            lock(open);
         }
         return open;
     }
@@ -192,7 +198,10 @@ final class AdminSession implements AutoCloseable {
      */
     MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
         List<String> needed = flavor().adminPrivileges(isFailover, Privileges.runsEvents(session()));
-        List<String> missing = Privileges.missing(session(), needed);
+        return ofOwnAccount(Privileges.missing(session(), needed));
+    }
+
+    MissingPrivileges ofOwnAccount(List<String> missing) throws ServerError, IOException {
         if (missing.isEmpty()) {
             return MissingPrivileges.NONE;
         }

@@ -222,7 +222,7 @@ public final class DatabaseProbe implements AutoCloseable {
         Throwable cause = thrown.getCause();
         Throwable failure = thrown instanceof CompletionException && cause != null ? cause : thrown;
         boolean isNotSent = failure instanceof UnknownHostException || failure instanceof CancellationException;
-        if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
+        if (isRefusal(failure)) {
             return Outcome.refused();
         }
         if (failure instanceof RuntimeException && !isNotSent) {
@@ -233,6 +233,10 @@ public final class DatabaseProbe implements AutoCloseable {
         return Outcome.failed(
                 isNotSent ? Outcome.State.NOT_SENT : hasResponded ? Outcome.State.ERROR : Outcome.State.UNREACHABLE,
                 failure instanceof TimeoutException ? "no response in time" : String.valueOf(failure.getMessage()));
+    }
+
+    static boolean isRefusal(Throwable failure) {
+        return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
     }
 
     /** Calls the listener, on an I/O thread, when a server closes the persistent connection: an early sign of a crash. */

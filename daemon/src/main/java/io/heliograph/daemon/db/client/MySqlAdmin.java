@@ -124,6 +124,8 @@ public final class MySqlAdmin implements AutoCloseable {
             start(true, false);
         } else if (next instanceof Operation.StartApplier) {
             start(false, true);
+        } else if (next instanceof Operation.StopClone) {
+            MySqlClone.stop(admin);
         } else if (next instanceof Operation.Promote promote) {
             promote(promote.requiredAcks(), promote.ackTimeoutMillis());
         } else if (next instanceof Operation.Repoint repoint) {
@@ -152,8 +154,8 @@ public final class MySqlAdmin implements AutoCloseable {
      * Stops both threads. MySQL's multi-threaded applier first waits a minute for the rest of a partial transaction (MySQL manual, "STOP
      * REPLICA Statement"). Once every complete transaction is applied, killing the applier rolls the partial one back at once.
      */
-    private void stopReplication() throws ServerError, IOException {
-        String sql = statement("stop", "");
+    static void stopReplication(AdminSession admin) throws ServerError, IOException {
+        String sql = admin.flavor().replication("stop", "", "");
         admin.checkGuard();
         ServerSession locked = admin.session();
         long begin = System.nanoTime();
@@ -162,7 +164,7 @@ public final class MySqlAdmin implements AutoCloseable {
             while (admin.flavor().waitsForPartialTransaction()
                     && !ServerSession.completesWithin(stopping, APPLIER_POLL_INTERVAL)
                     && System.nanoTime() - begin < STATEMENT_TIMEOUT.toNanos()) {
-                killApplierIfDrained();
+                killApplierIfDrained(admin);
             }
         } catch (ServerError | IOException e) {
             LOG.warn("{}: {} may wait a minute for a partial transaction: {}", admin.address(), sql, e.getMessage());
@@ -174,9 +176,9 @@ public final class MySqlAdmin implements AutoCloseable {
                 throw e;
             }
             // for as long as a backup runs (LOCK INSTANCE FOR BACKUP), MySQL refuses to stop even an idle applier
-            admin.change(statement("stop", "io_thread"));
+            admin.change(admin.flavor().replication("stop", "io_thread", ""));
             long end = System.nanoTime() + TIMEOUT.toNanos();
-            while (killApplierIfDrained()) {
+            while (killApplierIfDrained(admin)) {
                 if (System.nanoTime() > end) {
                     throw e;
                 }
@@ -186,7 +188,7 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /** Returns whether the applier was running. */
-    private boolean killApplierIfDrained() throws ServerError, IOException {
+    private static boolean killApplierIfDrained(AdminSession admin) throws ServerError, IOException {
         try (ServerSession other = admin.connect()) {
             ServerStatus now = other.status(TIMEOUT);
             if (now.executed().contains(now.retrieved())) {
@@ -216,7 +218,7 @@ public final class MySqlAdmin implements AutoCloseable {
     private void promote(int requiredAcks, long timeoutMillis) throws ServerError, IOException {
         ServerStatus now = admin.last();
         if (!now.sources().isEmpty()) {
-            stopReplication();
+            stopReplication(admin);
             admin.change(statement("reset", "all"));
         }
         if (requiredAcks > 0) {
@@ -246,7 +248,7 @@ public final class MySqlAdmin implements AutoCloseable {
         TestChannel.removal(admin.flavor()).forEach(admin.session()::post);
         boolean hasClients = wasMaster && !fencing.disconnectClients(TIMEOUT);
         if (!wasMaster) {
-            stopReplication();
+            stopReplication(admin);
         }
         GtidSet needed = admin.refresh().retrieved().subtract(repoint.errant());
         if (!source.executed().contains(needed) && !statusOf(master).hasLogged(needed)) {
@@ -341,7 +343,7 @@ public final class MySqlAdmin implements AutoCloseable {
             try {
                 if (stopsApplier) {
                     awaitDrained();
-                    stopReplication();
+                    stopReplication(admin);
                 }
                 admin.set(assignments);
                 if (setsOptions) {

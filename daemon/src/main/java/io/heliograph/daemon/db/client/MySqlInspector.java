@@ -2,6 +2,7 @@ package io.heliograph.daemon.db.client;
 
 import static io.heliograph.daemon.db.client.ServerSession.quoted;
 
+import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
@@ -55,6 +56,11 @@ public final class MySqlInspector implements AutoCloseable {
      */
     public synchronized MissingPrivileges missingPrivileges(boolean isFailover) throws ServerError, IOException {
         return admin.missingPrivileges(isFailover);
+    }
+
+    /** What a rebuild must know about this server. Needs no earlier {@link #status}. Without a replication user, it lacks nothing as a donor. */
+    public synchronized CopyFacts copyFacts() throws ServerError, IOException {
+        return CopyQueries.read(admin, replication.get());
     }
 
     /** Whether an event is scheduled. */

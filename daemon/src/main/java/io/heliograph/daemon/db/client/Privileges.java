@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The privileges that Heliograph's users need on MySQL and MariaDB. A global one is named as {@code show grants} prints it; any other
@@ -18,6 +19,25 @@ final class Privileges {
 
     /** Lets the monitoring user see blocked commits and replicas. */
     static final String PROCESS = "PROCESS";
+
+    /** Lets the admin user prove that a server is empty. */
+    static final String SHOW_DATABASES = "SHOW DATABASES";
+
+    /**
+     * Lets the admin user follow a clone. A grant on the two tables that it reads is accepted, but not proposed: that statement stops the applier of a replica
+     * without the plugin.
+     */
+    static final String CLONE_TABLES = "select on performance_schema.*";
+
+    static final List<String> CLONE_RECIPIENT = List.of("CLONE_ADMIN", "SYSTEM_VARIABLES_ADMIN", CLONE_TABLES);
+
+    /** Of the replication user. */
+    static final String CLONE_DONOR = "BACKUP_ADMIN";
+
+    /** For a table, and for a column. */
+    static final Set<String> SELECT_DENIED_ERRORS = Set.of("1142", "1143");
+
+    private static final String SELECT_ON = "select on ";
 
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -29,7 +49,7 @@ final class Privileges {
         return isGroupReplication ? "select on performance_schema.replication_group_members" : flavor.probePrivilege();
     }
 
-    /** Those of the global privileges that the session's user lacks, with its active roles. */
+    /** Those of the global privileges, and of those to select from one table, that the session's user lacks, with its active roles. */
     static List<String> missing(ServerSession session, List<String> needed) throws ServerError, IOException {
         String roles = session.flavor().showsGrantsOfRoles()
                 ? "NONE"
@@ -44,9 +64,24 @@ final class Privileges {
                 }
             }
         }
+        for (String each : needed) {
+            if (each.startsWith(SELECT_ON) && maySelect(session, each)) {
+                granted.add(each);
+            }
+        }
         return needed.stream()
                 .filter(each -> !granted.contains(each) && !granted.contains("ALL PRIVILEGES"))
                 .toList();
+    }
+
+    private static boolean maySelect(ServerSession session, String privilege) throws IOException {
+String tables = privilege.equals(CLONE_TABLES) ? "performance_schema.clone_status, performance_schema.clone_progress" : privilege.substring(SELECT_ON.length());
+        try {
+            session.run("select * from " + tables + " limit 0", TIMEOUT);
+            return true;
+        } catch (ServerError e) {
+            return !SELECT_DENIED_ERRORS.contains(e.code());
+        }
     }
 
     /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */

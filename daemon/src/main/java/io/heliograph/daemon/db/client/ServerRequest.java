@@ -2,6 +2,7 @@ package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.Outcome;
 import java.io.IOException;
+import java.net.ConnectException;
 
 /** A request to a server, which can fail. */
 @FunctionalInterface
@@ -14,6 +15,8 @@ public interface ServerRequest<T> {
             return Outcome.ok(request.send());
         } catch (NotSent e) {
             return Outcome.failed(Outcome.State.NOT_SENT, String.valueOf(e.getMessage()));
+        } catch (ConnectException e) {
+            return Outcome.refused();
         } catch (IOException e) {
             return Outcome.failed(Outcome.State.UNREACHABLE, String.valueOf(e.getMessage()));
         } catch (ServerError e) {

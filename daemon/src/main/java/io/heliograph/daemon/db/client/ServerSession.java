@@ -1,8 +1,10 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -104,6 +106,9 @@ final class ServerSession implements AutoCloseable {
                 throw error;
             }
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+            if (DatabaseProbe.isRefusal(cause)) {
+                throw new ConnectException(Outcome.refused().message());
+            }
             String message = cause instanceof TimeoutException
                     ? "no response in time"
                     : Objects.requireNonNullElse(cause.getMessage(), cause.toString());

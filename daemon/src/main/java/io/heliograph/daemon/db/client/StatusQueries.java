@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +46,7 @@ final class StatusQueries {
                         ' rpl_semi_sync_master_wait_point=', @@global.rpl_semi_sync_master_wait_point, ' ',
                   (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
-                      'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS'))) as settings */
+                      'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
@@ -54,7 +55,8 @@ final class StatusQueries {
                       'replica_net_timeout', 'super_read_only', 'hostname', 'port')
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
-                  where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions'))
+                  where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions')
+                    or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use'))
                   as counters */""";
 
     /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
@@ -87,6 +89,10 @@ final class StatusQueries {
             "Connect_Retry", ServerStatus.CONNECT_RETRY,
             "SQL_Delay", ServerStatus.DELAY,
             "Last_SQL_Errno", ServerStatus.APPLIER_ERROR);
+
+    /** MySQL passes each transaction through one of two caches. MariaDB's DDL bypasses them, but is counted in its bytes. */
+    private static final List<String> BINLOG_COUNTERS =
+            List.of("binlog_cache_use", "binlog_stmt_cache_use", "binlog_bytes_written");
 
     private static final String POSTGRES_STATUS =
             """
@@ -209,6 +215,11 @@ final class StatusQueries {
                 settings.put(each.substring(0, end), each.substring(end + 1));
             }
         }
+        BINLOG_COUNTERS.stream()
+                .map(settings::remove)
+                .filter(Objects::nonNull)
+                .reduce((one, other) -> one.equals("0") ? other : one)
+                .ifPresent(count -> settings.put(ServerStatus.BINLOG_WRITES, count));
         return settings;
     }
 

@@ -212,7 +212,7 @@ final class Execution {
 
     private void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
         attempt.completed(run, result.value());
-        if (result.value().state() == Outcome.State.UNREACHABLE) {
+        if (result.value().isDown()) {
             timedOut.add(run.server());
         } else {
             timedOut.remove(run.server());

@@ -283,7 +283,7 @@ public final class RebuildCheck {
         }
         return Optional.of(privileges.apply(facts))
                 .filter(missing -> !missing.isEmpty())
-                .map(missing -> new Blocker(Kind.MISSING_PRIVILEGES, party, missing.message(party), ""));
+                .map(missing -> new Blocker(Kind.MISSING_PRIVILEGES, party, missing.cloneMessage(party), ""));
     }
 
     // ---- the donor

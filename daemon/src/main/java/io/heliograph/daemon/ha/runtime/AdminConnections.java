@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.runtime;
 
 import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
+import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
@@ -10,6 +11,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
+import io.heliograph.daemon.db.client.MySqlClone;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ReplicationTest;
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminConnections implements AutoCloseable {
 
+    private static final String NO_REPLICATION_USER =
+            "this node has no replication user; set topology.replication in its configuration";
     private static final String NO_LOGIN = "this node has no MySQL login; set topology.mysql in its configuration";
 
     /**
@@ -153,6 +157,21 @@ public final class AdminConnections implements AutoCloseable {
         });
     }
 
+    /** Carries out {@link Call.ReadCopyFacts}, on a connection of its own. */
+    public Outcome<CopyFacts> copyFacts(String alias, HostPort server) {
+        return withoutLock(server, replication.apply(alias), admin -> admin::copyFacts);
+    }
+
+    /** A clone that has not connected yet, which the caller must close. Fails if this node lacks a login. */
+    public Outcome<MySqlClone> newClone(String alias, HostPort recipient, HostPort donor) {
+        ReplicationLogin login = replication.apply(alias);
+        if (probe == null || login == null) {
+            return Outcome.failed(Outcome.State.NOT_SENT, probe == null ? NO_LOGIN : NO_REPLICATION_USER);
+        }
+        return Outcome.ok(
+                new MySqlClone(recipient, probe, new MySqlClone.Donor(donor, login, tlsFor(alias, recipient))));
+    }
+
     /** Carries out {@link Call.ReadPurged}, on a connection of its own. */
     public Outcome<GtidSet> purged(HostPort server) {
         return withoutLock(server, admin -> () -> {
@@ -168,7 +187,7 @@ public final class AdminConnections implements AutoCloseable {
     public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
         ReplicationLogin login = replication.apply(alias);
         if (login == null) {
-            return Outcome.ok("this node has no replication user; set topology.replication in its configuration");
+            return Outcome.ok(NO_REPLICATION_USER);
         }
         return withoutLock(replica, source -> () -> {
             SourceTls tls = SourceTls.of(source.status());
@@ -198,10 +217,15 @@ public final class AdminConnections implements AutoCloseable {
     }
 
     private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {
+        return withoutLock(server, null, request);
+    }
+
+    private <T> Outcome<T> withoutLock(
+            HostPort server, @Nullable ReplicationLogin login, Function<MySqlInspector, ServerRequest<T>> request) {
         if (probe == null) {
             return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
         }
-        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> null)) {
+        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> login)) {
             return outcomeOf(request.apply(admin));
         }
     }

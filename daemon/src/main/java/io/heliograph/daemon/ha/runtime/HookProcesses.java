@@ -60,7 +60,7 @@ final class HookProcesses implements AutoCloseable {
         return environment;
     }
 
-    private static void putServer(Map<String, String> environment, String name, @Nullable HostPort server) {
+    static void putServer(Map<String, String> environment, String name, @Nullable HostPort server) {
         environment.put(name + "_HOST", server == null ? "" : server.host());
         environment.put(name + "_PORT", server == null ? "" : Integer.toString(server.port()));
     }

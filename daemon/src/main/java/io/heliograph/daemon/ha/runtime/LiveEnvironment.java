@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Rebuild;
+import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -13,8 +15,10 @@ import io.heliograph.daemon.ha.control.Event;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.SaveResult;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -65,6 +69,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final Function<RegisteredCluster, List<String>> undelivered;
     private final AdminConnections admins;
     private final HookProcesses hooks;
+    private final LiveRebuilds rebuilds;
     private final EventLoop loop;
     private final GroupQuery<Set<String>, Report> reportQuery;
     private final GroupQuery<Query.Fence, String> fenceQuery;
@@ -96,6 +101,7 @@ final class LiveEnvironment implements AutoCloseable {
         this.undelivered = undelivered;
         this.admins = new AdminConnections(settings.probes().get(Monitoring.Kind.MYSQL), settings.replication());
         this.hooks = new HookProcesses(settings.hooks(), settings.hookTimeout());
+        this.rebuilds = new LiveRebuilds(admins, settings.hooks(), this::mayErase);
         Controller controller = new Controller(
                 state,
                 new Controller.Settings(
@@ -191,6 +197,8 @@ final class LiveEnvironment implements AutoCloseable {
             settings.probes().values().forEach(probe -> probe.forget(server));
         } else if (effect instanceof Effect.KillHook kill) {
             hooks.kill(kill.alias());
+        } else if (effect instanceof Effect.CancelRebuildJob cancel) {
+            rebuilds.cancel(cancel.job());
         } else if (effect instanceof Effect.TransferLeadership) {
             transferLeadership();
         }
@@ -212,6 +220,17 @@ final class LiveEnvironment implements AutoCloseable {
             });
         } else if (call instanceof Call.RunHook run) {
             complete(id, () -> hooks.run(run), Throwable::toString);
+        } else if (call instanceof Call.SaveErrant save) {
+            complete(id, () -> rebuilds.save(save.job()), failure -> SaveResult.failed(failure.toString()));
+        } else if (call instanceof Call.Copy copy) {
+            complete(
+                    id,
+                    () -> rebuilds.copy(copy.job()),
+                    failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
+        } else if (call instanceof Call.ReadHookProgress read) {
+            complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
+        } else if (call instanceof Call.ReadCopyFacts read) {
+            onServer(id, read.server(), () -> admins.copyFacts(read.alias(), read.server()));
         } else if (call instanceof Call.ReadLocked read) {
             Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
             // a read that has waited in the queue must not take a lock that the controller has released since
@@ -278,6 +297,12 @@ final class LiveEnvironment implements AutoCloseable {
         return term == 0
                 ? CompletableFuture.completedFuture(false)
                 : log.barrier(BARRIER_TIMEOUT).thenApply(index -> leaderTerm() == term);
+    }
+
+    private CompletableFuture<Boolean> mayErase(RebuildJob job) {
+        return barrier()
+                .exceptionally(failure -> false)
+                .thenApply(isLeader -> isLeader && job.mayErase(state.get(), leaderTerm()));
     }
 
     private CompletableFuture<Boolean> commit(Command command) {
@@ -347,6 +372,7 @@ final class LiveEnvironment implements AutoCloseable {
         loop.close();
         adminThreads.close();
         hooks.close();
+        rebuilds.close();
         commitThreads.shutdownNow();
         admins.close();
         settings.probes().values().forEach(DatabaseProbe::close);

@@ -57,6 +57,15 @@ final class ClusterConfigureCommand extends WriteCommand {
     Boolean autoFailover;
 
     @Option(
+            names = "--auto-rebuild",
+            negatable = true,
+            description =
+                    "Rebuild a master that a lossless failover has replaced, if it cannot rejoin. Needs hooks.pre-rebuild."
+                            + " Off by default, and after --no-auto-failover.")
+    @Nullable
+    Boolean autoRebuild;
+
+    @Option(
             names = "--strict",
             negatable = true,
             description =
@@ -137,6 +146,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("monitor", noMonitor ? Boolean.FALSE : null)
                 .put("kind", kind)
                 .put("autoFailover", autoFailover)
+                .put("autoRebuild", autoRebuild)
                 .put("strict", strict)
                 .put("selfFencing", selfFencing)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)

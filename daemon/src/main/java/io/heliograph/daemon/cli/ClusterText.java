@@ -45,6 +45,9 @@ final class ClusterText {
         if (isAutomatic || monitoring.hasNonNull("maxDataLoss")) {
             lines.add("maximum data loss: " + monitoring.path("maxDataLoss").asText("none"));
         }
+        if (monitoring.path("autoRebuild").asBoolean()) {
+            lines.add("automatic rebuild: on");
+        }
         addTime(lines, "failover delay: ", monitoring.path("failoverDelay"), Timing.DEFAULT.delayMillis());
         addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
         addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));

@@ -6,6 +6,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
@@ -76,7 +77,34 @@ public record ClusterJson(LocalNode node, Topology topology) {
         if (isBlank) {
             json.put("severity", Condition.Severity.CRITICAL.text());
         }
-        cluster.settings().ifPresent(settings -> json.set("monitoring", monitoring(cluster, settings)));
+        cluster.settings().ifPresent(settings -> {
+            json.set("monitoring", monitoring(cluster, settings));
+            ArrayNode rebuilds = json.putArray("rebuilds");
+            settings.servers().forEach(server -> rebuild(cluster, server).ifPresent(rebuilds::add));
+        });
+    }
+
+    /** The running or last rebuild of a server, in the schema {@code Rebuild}. */
+    static Optional<ObjectNode> rebuild(RegisteredCluster cluster, HostPort server) {
+        Rebuild rebuild = cluster.roles().of(server).rebuild();
+        if (rebuild == null) {
+            return Optional.empty();
+        }
+        Reparent.Wait wait = rebuild.waitingFor();
+        return Optional.of(Json.object()
+                .put("id", rebuild.id())
+                .put("server", server.toString())
+                .put("phase", rebuild.phase().text())
+                .put("running", rebuild.isRunning())
+                .put("donor", rebuild.plan().donor().toString())
+                .put("method", rebuild.plan().method().text())
+                .put("automatic", rebuild.plan().isAutomatic())
+                .put("incomplete", cluster.roles().has(server, RoleState.Flag.INCOMPLETE))
+                .put("bytes", rebuild.progress().bytes())
+                .put("totalBytes", rebuild.progress().totalBytes())
+                .put("percent", rebuild.progress().percent())
+                .put("waitingFor", wait == null ? null : Blocker.of(wait).text())
+                .set("timeline", timeline(rebuild.timeline())));
     }
 
     private static ObjectNode condition(ActiveCondition condition) {
@@ -101,6 +129,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
                 .forEach(server -> dataCentres.put(
                         server.toString(), placement.dataCentres().get(server)));
         json.put("autoFailover", policy.isAutomatic())
+                .put("autoRebuild", policy.isAutoRebuild())
                 .put("strict", policy.isStrict())
                 .put("selfFencing", policy.isSelfFencing());
         long maxDataLoss = policy.maxDataLossMillis();
@@ -181,16 +210,18 @@ public record ClusterJson(LocalNode node, Topology topology) {
     /** Adds {@code timeline}, and its summary: {@code outageMillis} and {@code dataLoss}. */
     static ObjectNode addTimeline(List<Step> steps, ObjectNode json) {
         json.put("outageMillis", Step.outageMillis(steps).orElse(null)).putNull("dataLoss");
-        ArrayNode timeline = json.putArray("timeline");
-        for (Step step : steps) {
-            timeline.addObject()
-                    .put("time", Instant.ofEpochMilli(step.time()).toString())
-                    .put("type", step.type().text())
-                    .put("text", step.text());
-            if (step.type() == Step.Type.DATA_LOSS) {
-                json.put("dataLoss", step.text());
-            }
-        }
+        steps.stream()
+                .filter(step -> step.type() == Step.Type.DATA_LOSS)
+                .forEach(step -> json.put("dataLoss", step.text()));
+        return json.set("timeline", timeline(steps));
+    }
+
+    private static ArrayNode timeline(List<Step> steps) {
+        ArrayNode json = Json.array();
+        steps.forEach(step -> json.addObject()
+                .put("time", Instant.ofEpochMilli(step.time()).toString())
+                .put("type", step.type().text())
+                .put("text", step.text()));
         return json;
     }
 

@@ -102,6 +102,9 @@ public record DeclarationsApi(
         if (declared != null || (known != null && known.monitoring().isPresent())) {
             SettingsApi.requireAdmin(request, "configuring a monitored cluster");
         }
+        if (declared != null) {
+            settings.checkHooks(known == null ? FailoverPolicy.NONE : known.policy(), declared.policy());
+        }
         ClustersApi.checkSpace(node, alias);
         Supplier<WriteOutcome> write;
         HostPort master;

@@ -3,7 +3,9 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.runtime.Topology;
@@ -138,6 +140,7 @@ public record SettingsApi(
         if (next == null) {
             return warnOfSemiSync(cluster, service.configure(cluster, null));
         }
+        checkHooks(cluster.policy(), next.policy());
         boolean hasSameServers = current != null
                 && current.kind() == next.kind()
                 && current.servers().equals(next.servers());
@@ -145,6 +148,7 @@ public record SettingsApi(
                 && cluster.policy()
                         .withTiming(next.policy().timing())
                         .withStrict(next.policy().isStrict())
+                        .withAutoRebuild(next.policy().isAutoRebuild())
                         .withSelfFencing(next.policy().isSelfFencing())
                         .equals(next.policy());
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
@@ -154,6 +158,14 @@ public record SettingsApi(
         return outcome instanceof WriteOutcome.Committed done && !hasSameServers
                 ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
                 : outcome;
+    }
+
+    /** @throws HttpProblem 409 if the change turns a setting on that needs a hook which this node lacks */
+    void checkHooks(FailoverPolicy current, FailoverPolicy next) {
+        if (next.isAutoRebuild() && !current.isAutoRebuild() && !topology.isConfigured(Hook.PRE_REBUILD)) {
+            throw HttpProblem.conflict("--auto-rebuild needs a hook that saves errant transactions, and node "
+                    + node.id() + " has none; set hooks.pre-rebuild on every node");
+        }
     }
 
     /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */

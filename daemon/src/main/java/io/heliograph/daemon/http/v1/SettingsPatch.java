@@ -38,6 +38,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "dataCentres",
             "monitor",
             "autoFailover",
+            "autoRebuild",
             "strict",
             "maxDataLoss",
             "selfFencing",
@@ -96,6 +97,14 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             throw HttpProblem.badRequest(
                     "--self-fencing needs a maximum data loss, because semi-sync fences the master by itself; add --max-data-loss 5s or --no-self-fencing");
         }
+        if (policy.isAutoRebuild() && !policy.isAutomatic()) {
+            throw HttpProblem.badRequest(
+                    "--auto-rebuild needs automatic failover; add --auto-failover or --no-auto-rebuild");
+        }
+        if (policy.isAutoRebuild() && policy.maxDataLossMillis() > 0) {
+            throw HttpProblem.badRequest(
+                    "--auto-rebuild cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
+        }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
         return HttpProblem.valid("", () -> new ClusterSettings(kind, servers, policy, placement));
     }
@@ -133,7 +142,9 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
                 Fields.optionalFlag(body, "selfFencing").orElse(current.isSelfFencing()),
                 serverList("noPromote", current.noPromote(), servers),
                 timing(current.timing()),
-                false);
+                // turning automatic failover off, perhaps in an emergency, must not need a second option
+                Fields.optionalFlag(body, "autoRebuild")
+                        .orElse(current.isAutoRebuild() && mode == FailoverPolicy.Mode.AUTOMATIC));
     }
 
     private Timing timing(Timing current) {

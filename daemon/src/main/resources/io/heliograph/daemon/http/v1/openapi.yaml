@@ -153,6 +153,7 @@ paths:
                 cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
+                autoRebuild: { type: boolean, description: "Rebuild a master that a lossless failover has replaced, if it cannot rejoin. Needs autoFailover without maxDataLoss, and hooks.pre-rebuild. Off by default, and once autoFailover is turned off." }
                 strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
                 selfFencing: { type: boolean, description: "With maxDataLoss: a node that is cut off together with the master makes it read-only. Off by default." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
@@ -196,6 +197,7 @@ paths:
                 cooldown: { type: string }
                 noPromote: *servers
                 prefer: *servers
+                autoRebuild: { type: boolean }
                 strict: { type: boolean }
                 selfFencing: { type: boolean }
                 sameDcOnly: { type: boolean }
@@ -886,6 +888,7 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
+        rebuilds: { $ref: "#/components/schemas/Rebuilds" }
         conditions: { $ref: "#/components/schemas/Conditions" }
         condition: { type: string, description: "The first of the most severe conditions, or none; severity, since, message and command describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
@@ -918,6 +921,7 @@ components:
         kind: { const: postgresql }
         dataCentres: *dataCentres
         autoFailover: { const: true }
+        autoRebuild: { const: true }
         strict: { const: true }
         selfFencing: { const: true }
         maxDataLoss: { type: string }
@@ -951,6 +955,7 @@ components:
         servers: *servers
         dataCentres: { description: Declared data centre by server., type: object, additionalProperties: { type: string } }
         autoFailover: { type: boolean }
+        autoRebuild: { type: boolean }
         strict: { type: boolean }
         selfFencing: { type: boolean }
         protected: { description: "Whether the semi-sync set has every acknowledged write, so that an automatic failover may rely on it; null without lossless automatic failover.", type: [boolean, "null"] }
@@ -967,7 +972,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1113,6 +1118,7 @@ components:
         readiness: { $ref: "#/components/schemas/Readiness" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
+        rebuilds: { $ref: "#/components/schemas/Rebuilds" }
         lastOperation: { $ref: "#/components/schemas/Operation" }
         servers:
           type: array
@@ -1135,7 +1141,7 @@ components:
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
-      required: [master, health, failover, conditions, condition, severity, since, message, command, proposal, blank, monitoring, readiness, servers]
+      required: [master, health, failover, conditions, condition, severity, since, message, command, proposal, blank, monitoring, rebuilds, readiness, servers]
       additionalProperties: false
     Conditions:
       description: All that is wrong with a monitored cluster, causes before their consequences.
@@ -1167,17 +1173,36 @@ components:
         timeline: { $ref: "#/components/schemas/Timeline" }
       required: [id, kind, from, to, phase, reason, errantServers, outageMillis, dataLoss, timeline]
       additionalProperties: false
+    Rebuilds: { description: The running or last rebuild of each server that has had one., type: array, items: { $ref: "#/components/schemas/Rebuild" } }
+    Rebuild:
+      type: object
+      properties:
+        id: { description: Differs for each rebuild of a server., type: integer }
+        server: { $ref: "#/components/schemas/HostPort" }
+        phase: { enum: [preparing, saving, copying, restarting, catching-up, completed, failed, aborted] }
+        running: { description: False in the last three phases., type: boolean }
+        donor: { $ref: "#/components/schemas/HostPort" }
+        method: { enum: [clone, hook] }
+        automatic: { type: boolean }
+        incomplete: { description: "Whether the server's data may be erased, and is not yet replaced.", type: boolean }
+        bytes: { description: Copied so far., type: integer }
+        totalBytes: { description: "An estimate; 0 if unknown.", type: integer }
+        percent: { description: 0 if the total is unknown., type: integer, minimum: 0, maximum: 100 }
+        waitingFor: { description: "Why it has not advanced for 15 s or more; otherwise null.", type: [string, "null"] }
+        timeline: { description: Begins with the earlier attempts that did not complete., $ref: "#/components/schemas/Timeline" }
+      required: [id, server, phase, running, donor, method, automatic, incomplete, bytes, totalBytes, percent, waitingFor, timeline]
+      additionalProperties: false
     OutageMillis: { description: "From the step writes-stopped to the step promoted; null unless the timeline has both.", type: [integer, "null"] }
     DataLoss: { description: "The text of the step data-loss; null without one. In the history, the measuredLoss precedes it.", type: [string, "null"] }
     Timeline:
-      description: "The steps of a switchover or failover, in the order in which they were recorded. Empty for other changes of master."
+      description: "The steps of a switchover, failover or rebuild, in the order in which they were recorded. Empty for other changes of master."
       type: array
       maxItems: 100
       items:
         type: object
         properties:
           time: { description: By the clock of the node that recorded it., type: string, format: date-time }
-          type: { enum: [writes-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, repointed, blocked, aborted, completed] }
+          type: { enum: [writes-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, repointed, saved, copying, copied, blocked, aborted, failed, completed] }
           text: { type: string }
         required: [time, type, text]
         additionalProperties: false

@@ -78,13 +78,14 @@ groups:
           summary: "Applications cannot write safely to cluster {{ $labels.cluster }}: {{ $labels.condition }}"
           description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
       - alert: HeliographTopology
+        # A running rebuild needs no operator, unlike a blocked or failed one.
         # HeliographFailoverNotReady reports a blocked failover. While the group has no leader, keep firing for the last known condition
         expr: |
           max by (job, cluster, condition) (
-            heliograph_topology_condition{severity="warning"}
+            heliograph_topology_condition{severity="warning", condition!="rebuild-running"}
             unless (heliograph_topology_condition{condition="failover-unavailable"} and on (job, instance, cluster) heliograph_failover_ready == 0)
           ) == 1
-          or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="warning"}[1h])) == 1
+          or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="warning", condition!="rebuild-running"}[1h])) == 1
           unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
         for: 30s
         labels: { severity: warning }

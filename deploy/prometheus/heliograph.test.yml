@@ -81,6 +81,7 @@ tests:
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc2",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="no-replica",severity="warning"}', values: '0x3 1x80' }
+      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="rebuild-running",severity="warning"}', values: '1x80' }
       - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="carts",condition="known",severity="ok"}', values: '1x80' }
     alert_rule_test:
       - { eval_time: 1m, alertname: HeliographMasterDead, exp_alerts: [] }

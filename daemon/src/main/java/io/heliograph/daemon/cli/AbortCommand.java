@@ -1,5 +1,7 @@
 package io.heliograph.daemon.cli;
 
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
@@ -12,24 +14,44 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "abort",
         description = {
-            "End a running switchover or failover, and show the state of each server.",
+            "End a running switchover, failover or rebuild.",
             "A switchover that has not published its candidate rolls back. Otherwise the servers stay as they are."
+ + " A server whose copy has begun stays incomplete."
         },
-        footer = "heliograph abort orders")
+        footer = {"heliograph abort orders", "heliograph abort orders --server db1:3306 --dry-run"})
 final class AbortCommand extends ClientCommand {
 
     @Parameters(paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
+    @Option(names = "--server", paramLabel = "SERVER", description = "End the rebuild of this server. Required if several are running, and until five minutes after a switchover or failover.")
+    @Nullable
+    String server;
+
+    @Option(names = "--dry-run", description = "Show what would happen; change nothing.")
+    boolean dryRun;
+
     @Override
     public Integer call() {
+        RequestBody body = new RequestBody().put("server", server).flag("dryRun", dryRun);
         JsonNode response;
         try (Progress progress = progress("aborting")) {
-            response = api(timeoutOr(ReparentCommand.TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/abort", "");
+            response = api(timeoutOr(ReparentCommand.TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/abort", body.json().isEmpty() ? "" : body.text());
         }
-        if (printedAsJson(response)) {
-            return ExitCodes.DONE;
+        if (dryRun) {
+            return print(response, () -> response.path("effects").findValuesAsText("text").forEach(this::printLine));
         }
+        return response.has("server") ? print(response, describeRebuild(response)) : print(response, () -> printReparent(response));
+    }
+
+    private String describeRebuild(JsonNode response) {
+        String rebuild = "rebuild of " + response.path("server").asText();
+        return response.path("aborted").asBoolean()
+                ? rebuild + " aborted; " + ClusterText.aftermath(alias, response.path("rebuild"))
+                : "no " + rebuild + " is running";
+    }
+
+    private void printReparent(JsonNode response) {
         printLine(
                 response.path("aborted").asBoolean()
                         ? response.at("/lastOperation/kind").asText("operation") + " of " + alias + " aborted"
@@ -51,7 +73,6 @@ final class AbortCommand extends ClientCommand {
                         server.path("note").asText()));
         print(table);
         printLine("next: " + response.path("nextStep").asText());
-        return ExitCodes.DONE;
     }
 
     private static String replication(JsonNode server) {

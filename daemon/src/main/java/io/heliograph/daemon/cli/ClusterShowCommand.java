@@ -45,6 +45,7 @@ final class ClusterShowCommand extends ClientCommand {
         ClusterText.settings(cluster).forEach(this::printLine);
         if (isMonitored) {
             printOperation(topology);
+            topology.path("rebuilds").forEach(this::printRebuild);
             printCandidates(topology);
             printProbes(topology);
         }
@@ -74,6 +75,13 @@ final class ClusterShowCommand extends ClientCommand {
             ClusterText.timeline(operation).forEach(this::printLine);
             ClusterText.cost(operation).forEach(line -> printLine("  " + line));
         }
+    }
+
+    private void printRebuild(JsonNode rebuild) {
+        printLine((rebuild.path("running").asBoolean() ? "running" : "last") + " rebuild of " + rebuild.path("server").asText()
+                + ": " + rebuild.path("phase").asText() + ", " + ClusterText.copy(rebuild));
+        ClusterText.timeline(rebuild).forEach(this::printLine);
+        ClusterText.progress(rebuild).forEach(this::printLine);
     }
 
     private void printCandidates(JsonNode topology) {

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.command.Rebuild;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.FailoverPolicy.Timing;
 import io.heliograph.daemon.cli.client.ApiClient;
@@ -96,7 +98,7 @@ final class ClusterText {
                 .toList();
     }
 
-    /** One line per step of a switchover or failover: the time of day in UTC, the type and the text. */
+    /** One line per step of a switchover, failover or rebuild: the time of day in UTC, the type and the text. */
     static List<String> timeline(JsonNode operation) {
         return operation
                 .path("timeline")
@@ -107,6 +109,31 @@ final class ClusterText {
                         step.path("type").asText(),
                         step.path("text").asText()))
                 .toList();
+    }
+
+    /** The donor and the method of a rebuild, or of its plan. */
+    static String copy(JsonNode rebuild) {
+        return "donor " + rebuild.path("donor").asText() + ", method " + rebuild.path("method").asText();
+    }
+
+    /** What the timeline of a running rebuild does not show: how far its copy is, and what it waits for now. */
+    static List<String> progress(JsonNode rebuild) {
+        List<String> lines = new ArrayList<>();
+        Rebuild.Progress progress = new Rebuild.Progress(rebuild.path("bytes").asLong(), rebuild.path("totalBytes").asLong());
+        if (rebuild.path("phase").asText().equals("copying") && progress.bytes() > 0) {
+            lines.add("  progress: " + RebuildText.progress(progress));
+        }
+        if (rebuild.hasNonNull("waitingFor")) {
+            lines.add("  waiting: " + rebuild.path("waitingFor").asText());
+        }
+        return lines;
+    }
+
+    /** The state in which a failed or aborted rebuild has left its server. */
+    static String aftermath(String alias, JsonNode rebuild) {
+        return rebuild.path("incomplete").asBoolean()
+                ? "the server is incomplete until you run heliograph rebuild " + alias + " " + rebuild.path("server").asText()
+                : "nothing was erased";
     }
 
     /** How long writes stopped, and what was lost; a line each, if known. */

@@ -20,7 +20,7 @@ final class CommandRegistry {
                             "switchover",
                             "failover",
                             "abort",
-                            "rejoin",
+                            "rejoin","rebuild",
                             "acknowledge",
                             "pause",
                             "maintenance",
@@ -65,7 +65,8 @@ final class CommandRegistry {
             case "failover" -> new ReparentCommand.Failover();
             case "abort" -> new AbortCommand();
             case "rejoin" -> new RejoinCommand();
-            case "acknowledge" -> new AcknowledgeCommand();
+            case "rebuild" -> new RebuildCommand();
+case "acknowledge" -> new AcknowledgeCommand();
             case "history" -> new HistoryCommand();
             case "pause" -> new PauseCommand.Pause();
             case "maintenance" -> new PauseCommand.Maintenance();

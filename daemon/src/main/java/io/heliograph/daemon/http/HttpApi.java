@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http;
 
+import io.heliograph.daemon.http.v1.RebuildApi;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.delivery.StoreEpochs;
@@ -94,6 +95,7 @@ public final class HttpApi {
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, topology, service, writes, dryRuns).addTo(router);
         new RejoinApi(node, topology, service, writes).addTo(router);
+        new RebuildApi(node, topology, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
         new PausesApi(node, service, writes, json, dryRuns).addTo(router);
         new HistoryApi(node).addTo(router);

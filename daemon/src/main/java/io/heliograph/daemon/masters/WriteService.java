@@ -1,5 +1,6 @@
 package io.heliograph.daemon.masters;
 
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AddCluster;
@@ -465,6 +466,16 @@ public final class WriteService {
      */
     public Command abortCommand(String alias, Command.AbortReparent.@Nullable Expected expected) {
         return new Command.AbortReparent(alias, expected, clock.millis());
+    }
+
+    /** Commits {@link Command.BeginRebuild}, which is rejected unless the cluster still has the master that was checked. */
+    public WriteOutcome beginRebuild(RegisteredCluster checked, HostPort server, Rebuild.Plan plan, String by) {
+        return append(new Command.BeginRebuild(checked.alias(), server, checked.master().address(), plan, clock.millis()), by);
+    }
+
+    /** Returns the command that ends the rebuild of a server. */
+    public Command abortRebuildCommand(String alias, HostPort server) {
+        return new Command.AbortRebuild(alias, server, clock.millis());
     }
 
     /**

@@ -84,18 +84,19 @@ let lastDryRun = Promise.resolve();
 const sendDryRun = (...request) => (lastDryRun = lastDryRun.catch(() => {}).then(() => send(...request)));
 
 const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.message.replace("the field for ", "the duration ")}</p>
-  ${problem.status === 400 || problem.status === 409 ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
+  ${[400, 403, 409].includes(problem.status) ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
 
 // Opens a dialog for a request whose dry run responds with a list of effects.
 //   hasDuration: whether the request has the field "for"
+//   subject: fields of both the dry run and the request
 //   body(reason, plan): its other fields; plan is the response of the dry run
 //   isUseful(plan): whether there is anything to confirm
 //   describe(response): the outcome to show
-function openWithDryRun({ title, label, method, path, hasDuration = false, body = () => ({}), isUseful = () => true, describe }) {
+function openWithDryRun({ title, label, method, path, hasDuration = false, subject = {}, body = () => ({}), isUseful = () => true, describe }) {
   let duration = hasDuration ? "1h" : undefined;
   let attempt = null; // the newest dry run: its plan or problem, once it has ended
 
-  const requestPlan = () => (method === "DELETE" ? sendDryRun(method, path + "?dryRun=true") : sendDryRun(method, path, { for: duration, dryRun: true }));
+  const requestPlan = () => (method === "DELETE" ? sendDryRun(method, path + "?dryRun=true") : sendDryRun(method, path, { for: duration, ...subject, dryRun: true }));
 
   async function dryRun(delayMs = 0) {
     const mine = (attempt = {});
@@ -126,7 +127,7 @@ function openWithDryRun({ title, label, method, path, hasDuration = false, body 
     if (dangers(await requestPlan()).some((danger) => !dangers(shown).includes(danger))) {
       throw new Problem(409, "nothing was changed, because the dry run now has a different result; read it again");
     }
-    return describe(await send(method, path, method === "DELETE" ? undefined : { for: duration, ...body(reason, shown) }, reason));
+    return describe(await send(method, path, method === "DELETE" ? undefined : { for: duration, ...subject, ...body(reason, shown) }, reason));
   }
 
   const dialog = open({
@@ -290,6 +291,68 @@ export function abort(alias, kind) {
     describe: (result) => html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
       ${command(/\brun (heliograph .*?|mysql .*?)( again)?$/.exec(result.nextStep)?.[1])}
       ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`,
+  });
+}
+
+// A rebuild can take hours, so the dialog ends when it has begun, and the cluster's view shows the progress.
+export function rebuild({ alias, servers }, server) {
+  const path = clusterPath(alias) + "/rebuild";
+  const options = { server };
+  let attempt = {}; // the newest dry run: its plan or problem, once it has ended
+
+  async function dryRun(change) {
+    const mine = (attempt = {});
+    Object.assign(options, change);
+    dialog.update();
+    await sendDryRun("POST", path, { ...options, dryRun: true }).then((plan) => (mine.plan = plan), (problem) => (mine.problem = problem));
+    dialog.update();
+  }
+
+  const choice = (label, name, byDefault, values) => html`<label>${label}
+    <select name=${name} @change=${({ target }) => dryRun({ [name]: target.value || undefined })}>
+      <option value="">${byDefault}</option>
+      ${values.map((value) => html`<option>${value}</option>`)}
+    </select>
+  </label>`;
+
+  function planned({ plan, problem }) {
+    if (!plan) {
+      return problem ? dryRunFailure(problem, () => dryRun()) : html`<p>Running a dry run…</p>`;
+    } else if (plan.blockers.length) {
+      const withCheckbox = plan.blockers.map((blocker) => ({ ...blocker, message: blocker.message.replace("add --discard-errant", "tick the box below") }));
+      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(withCheckbox)}`;
+    }
+    return html`<p>${mark("critical")} All data on <code>${server}</code> would be erased, and replaced by a copy of <code>${plan.donor}</code> (${plan.method}).</p>
+      ${plan.errantTransactions && !options.discardErrant ? html`<p>Its errant transactions would be saved first: <code>${plan.errantTransactions}</code></p>` : nothing}
+      ${plan.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`;
+  }
+
+  const dialog = open({
+    title: "Rebuild " + server,
+    label: "Erase and rebuild",
+    form: () => html`${choice("Donor", "donor", "The best one", servers.map((each) => each.server).filter((each) => each !== server))}
+      ${choice("Method", "method", "The default", ["clone", "hook"])}
+      <div id="plan" class="stack" role="status">${planned(attempt)}</div>
+      <label class="check"><input type="checkbox" @change=${({ target }) => dryRun({ discardErrant: target.checked })} /> <span>Discard errant transactions without saving them</span></label>`,
+    isReady: () => attempt.plan?.blockers.length === 0,
+    onConflict: dryRun,
+    run: async ({ reason }) => {
+      const { donor, method, errantTransactions } = attempt.plan;
+      await send("POST", path, { ...options, donor, method, expectedErrant: errantTransactions }, reason);
+      return done("The rebuild has begun. Close this dialog to see its progress.");
+    },
+  });
+  dryRun();
+}
+
+export function abortRebuild(alias, server) {
+  openWithDryRun({
+    title: "Abort the rebuild of " + server,
+    label: "Abort",
+    method: "POST",
+    path: clusterPath(alias) + "/abort",
+    subject: { server },
+    describe: (result) => html`<p>${result.aborted ? "Aborted." : "No rebuild was running."} ${result.rebuild?.incomplete ? "The server is incomplete until it is rebuilt again." : nothing}</p>`,
   });
 }
 

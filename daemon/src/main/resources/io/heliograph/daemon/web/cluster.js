@@ -18,6 +18,7 @@ function tierOf(server, topology, path = []) {
 function serverCard(server, topology, denied) {
   const isMaster = server.server === topology.master;
   const maintenance = topology.monitoring.maintenance.find((each) => each.server === server.server);
+  const canRebuild = !isMaster && topology.monitoring.kind === "mysql" && !topology.rebuilds.some((each) => each.server === server.server && each.running);
   const facts = [
     ["Source", server.source && html`<code>${server.source}</code>`],
     ["Version", server.version && html`<span title=${server.version}>${server.version.match(/^[\d.]*(-MariaDB)?/)[0]}</span>`],
@@ -36,6 +37,7 @@ function serverCard(server, topology, denied) {
     ${maintenance
       ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
       : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
+    ${canRebuild ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
   </article>`;
 }
 
@@ -103,6 +105,7 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
     ${overview.pausedUntil ? html`<p>All clusters are paused ${until(overview.pausedUntil)}.</p>` : nothing}
     ${hasOwnPause && !isBlockedBy("paused") ? html`<p>Paused ${until(pausedUntil)}.</p>` : nothing}
     ${cooldownUntil && !isBlockedBy("cooldown") ? html`<p>In cooldown ${until(cooldownUntil)}.</p>` : nothing}
+    ${monitoring.autoRebuild ? html`<p>Automatic rebuild is on.</p>` : nothing}
     ${!readiness
       ? html`<p>This node has no assessment.</p>`
       : readiness.ready
@@ -130,6 +133,27 @@ function operation({ alias, lastOperation: last }, denied) {
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
     ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted, and the other servers are being repointed.</p>` : nothing}
     ${outcome(last)} ${timeline(last.timeline)}
+  </section>`;
+}
+
+function copyProgress({ bytes, totalBytes, percent }) {
+  const size = (count) => Math.floor(count / 2 ** 20).toLocaleString("en") + " MiB";
+  return html`<p><progress aria-label="Copied" max="100" value=${totalBytes ? percent : nothing}></progress> ${size(bytes)}${totalBytes ? ` of ${size(totalBytes)}, ${percent} %` : ""}</p>`;
+}
+
+// One that has ended is folded, and stays, because its timeline names the file with the errant transactions.
+function rebuild(alias, each, denied) {
+  const title = `Rebuild of ${each.server}: ${each.phase}`;
+  const steps = html`<p class="soft">${time(each.timeline[0].time)} · from <code>${each.donor}</code> · ${each.method}</p>${timeline(each.timeline)}`;
+  if (!each.running) {
+    return html`<details data-rebuild=${each.server}><summary>${title}</summary>${steps}</details>`;
+  }
+  return html`<section class="card" data-rebuild=${each.server}>
+    <div class="bar">
+      <h2>${title}</h2>
+      ${button("Abort…", denied, () => actions.abortRebuild(alias, each.server), "small")}
+    </div>
+    ${each.phase === "copying" ? copyProgress(each) : nothing} ${steps}
   </section>`;
 }
 
@@ -169,15 +193,16 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
   const row = overview.clusters[0];
   const topology = servers && { ...servers, alias: row.alias };
   const canReparent = topology?.monitoring.kind === "mysql";
+  const rebuilds = (areRunning) => topology.rebuilds.filter((each) => each.running === areRunning).map((each) => rebuild(row.alias, each, row.denied));
   return html`<div class="bar">
       <h1>${row.alias} ${verdict((topology ?? row).health)}</h1>
       ${canReparent ? html`<div class="bar">${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}</div>` : nothing}
     </div>
     ${deniedNote(row.denied)} ${conditions(topology ?? cluster)}
     ${topology
-      ? html`${operation(topology, row.denied)} ${canReparent ? readiness(overview, row, topology) : nothing}
+      ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${canReparent ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>
-          ${diagram(topology, row.denied)} ${probes(topology)}`
+          ${diagram(topology, row.denied)} ${probes(topology)} ${rebuilds(false)}`
       : empty("Not monitored", html`Heliograph only publishes the master, <code>${row.master}</code>. To see replication here, name the replicas:`, command(`heliograph cluster add ${row.alias} ${row.master} --discover`))}
     ${keys(cluster, row)}
     <div class="bar">

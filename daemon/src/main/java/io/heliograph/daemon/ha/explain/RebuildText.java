@@ -108,6 +108,10 @@ public final class RebuildText {
 
     // ---- warnings
 
+    public static String addedWritable(String alias, HostPort server) {
+        return server + " is writable, which blocks automatic failover; fill it now with " + Commands.rebuild(alias, server);
+    }
+
     public static String masterIsDonor(HostPort master) {
         return "the donor is the master, " + master + ", whose commits can be slower during the copy";
     }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.SemiSync;
@@ -47,6 +48,9 @@ public final class SetupCheck {
         this.source = status(master);
         for (HostPort server : view.reachable()) {
             ServerStatus status = status(server);
+            if (status.isWritable() && !isAccepted(cluster, next, server) && awaitsRejoin(cluster, next, view.get(server))) {
+                warnings.add(RebuildText.addedWritable(cluster.alias(), server));
+            }
             // while any replica is connected, the master does not count as dead
             if (status.isDelayed()
                     && status.hasLongNetTimeout()
@@ -76,10 +80,12 @@ public final class SetupCheck {
                 && cluster.monitoring().orElseThrow().servers().contains(server);
     }
 
-    /** Whether a server is being added to a cluster with automatic failover in order to be rejoined, which it can be only once it is listed. */
+    /**
+     * Whether a server is being added to a cluster with automatic failover in order to be rejoined or rebuilt, which it can be only once it is
+     * listed. If it is writable, the caller must check that it is empty.
+     */
     public static boolean awaitsRejoin(RegisteredCluster cluster, ClusterSettings next, ProbeResult server) {
         return isAccepted(cluster, next, cluster.master().address())
-                && !server.writable()
                 && server.source() == null
                 && Candidates.hasUsableRelayLog(server);
     }

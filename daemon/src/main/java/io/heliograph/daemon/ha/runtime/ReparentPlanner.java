@@ -1,5 +1,12 @@
 package io.heliograph.daemon.ha.runtime;
 
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.db.client.ServerRequest;
+import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.rules.RebuildCheck;
+import io.heliograph.daemon.ha.model.Hook;
+import java.util.Set;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
@@ -46,7 +53,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Preflight checks for a switchover, a manual failover, and enabling automatic failover. They change no server's role or data, but can open
+ * Preflight checks for a switchover, a manual failover, a rebuild, and enabling automatic failover. They change no server's role or data, but can open
  * a temporary replication channel on the master, and write one no-op transaction there.
  *
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
@@ -70,6 +77,7 @@ public final class ReparentPlanner {
     private final Topology topology;
     private final Supplier<ReplicatedState> state;
     private final Function<String, @Nullable ReplicationLogin> replication;
+    private final Set<Hook> hooks;
     private final Executor threads;
     private final boolean mayWrite;
 
@@ -88,6 +96,7 @@ public final class ReparentPlanner {
         this.topology = topology;
         this.state = state;
         this.replication = settings.replication();
+        this.hooks = settings.hooks().keySet();
         this.threads = threads;
         this.mayWrite = mayWrite;
     }
@@ -190,13 +199,31 @@ public final class ReparentPlanner {
      * @return empty unless the cluster is MySQL or MariaDB, and this node has its admin and replication logins
      */
     public Optional<ClusterView> read(RegisteredCluster cluster) {
+        return withServers(cluster, servers -> view(cluster, servers));
+    }
+
+    /** As {@link #read}, for {@code heliograph rebuild}. A failed query becomes a blocker. */
+    public Optional<RebuildCheck> checkRebuild(RegisteredCluster cluster, HostPort server, RebuildCheck.Options options) {
+        return withServers(cluster, servers -> {
+            Map<HostPort, Outcome<CopyFacts>> facts = new LinkedHashMap<>();
+            servers.statuses().keySet().forEach(each -> facts.put(each, ServerRequest.outcomeOf(servers.get(each)::copyFacts)));
+            RebuildCheck.Site site = new RebuildCheck.Site(
+                    state.get(),
+                    hooks,
+                    each -> facts.getOrDefault(each, Outcome.failed(Outcome.State.NOT_SENT, ConditionText.NO_RESPONSE)),
+                    System.currentTimeMillis());
+            return new RebuildCheck(cluster, view(cluster, servers), server, options, site);
+        });
+    }
+
+    private <T> Optional<T> withServers(RegisteredCluster cluster, Function<PreflightServers, T> reader) {
         if (probe == null
                 || replication.apply(cluster.alias()) == null
                 || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return Optional.empty();
         }
         try (PreflightServers servers = connect(cluster)) {
-            return Optional.of(view(cluster, servers));
+            return Optional.of(reader.apply(servers));
         }
     }
 
@@ -326,7 +353,7 @@ public final class ReparentPlanner {
                 }
             } else if (!candidate.isEligible()
                     && !(isForced && candidate.isIgnorable())
-                    && !SetupCheck.awaitsRejoin(cluster, next, view.get(address))) {
+                    && !(SetupCheck.awaitsRejoin(cluster, next, view.get(address)) && (!status.isWritable() || servers.get(address).copyFacts().isEmpty()))) {
                 problems.add(Blocker.about(
                         candidate.blockers().get(0).kind(),
                         address,

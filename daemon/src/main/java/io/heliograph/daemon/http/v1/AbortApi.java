@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import java.util.stream.Collectors;
+import java.time.Duration;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
@@ -27,8 +29,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** {@code POST /v1/clusters/{alias}/abort}: ends a switchover or failover, and reports the state in which that leaves the servers. */
+/** {@code POST /v1/clusters/{alias}/abort}: ends a switchover, failover or rebuild, and reports the state in which that leaves the servers. */
 public record AbortApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes, DryRuns dryRuns) {
+
+    /** For this long after a reparent, an abort that names no server may be meant for that reparent, and have come too late. */
+    private static final Duration AMBIGUOUS_PERIOD = Duration.ofMinutes(5);
 
     public void addTo(Router router) {
         router.addSlow(
@@ -40,10 +45,16 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
 
     private ApiResponse abort(ApiRequest request) {
         String alias = request.path("alias");
-        ObjectNode body = Fields.optionalBody(request, List.of("dryRun", "expectedId", "expectedPhase"));
-        Command command = service.abortCommand(alias, expected(body));
+        ObjectNode body = Fields.optionalBody(request, List.of("dryRun", "expectedId", "expectedPhase", "server"));
+        Expected expected = expected(body);
+        HostPort named = Fields.optionalAddress(body, "server").orElse(null);
+        if (named != null && expected != null) {
+            throw Fields.invalid("server", "cannot be combined with expectedId");
+        }
         node.catchUp();
-        ClustersApi.requireMonitored(node, alias, null);
+        ClustersApi.requireMonitored(node, alias, named);
+        HostPort recipient = named == null && expected == null ? impliedRecipient(node.cluster(alias)) : named;
+        Command command = recipient == null ? service.abortCommand(alias, expected) : service.abortRebuildCommand(alias, recipient);
         if (DryRuns.isRequested(request, body)) {
             return dryRuns.ofCluster(alias, command);
         }
@@ -54,6 +65,11 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
             return writes.render(outcome);
         }
         RegisteredCluster after = node.cluster(alias);
+        if (recipient != null) {
+            ObjectNode json = Json.object().put("alias", alias).put("aborted", committed.changed()).put("server", recipient.toString());
+            ClusterJson.rebuild(after, recipient).ifPresent(rebuild -> json.set("rebuild", rebuild));
+            return ApiResponse.ok(json);
+        }
         Reparent reparent = after.reparentOrNull();
         if (committed.changed() && reparent != null) {
             // a switchover rolls back
@@ -73,6 +89,28 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
                 .put("nextStep", nextStep(cluster, isBlank, probes))
                 .set("servers", TopologyApi.probed(probes));
         return ApiResponse.ok(ClusterJson.addOperation(cluster, json));
+    }
+
+    /**
+     * Returns the server whose rebuild an abort without a server ends; null if a reparent is running, or no rebuild is.
+     *
+     * @throws HttpProblem 409 if the operator may mean something else, because an abort can waste hours of copying
+     */
+    private static @Nullable HostPort impliedRecipient(RegisteredCluster cluster) {
+        List<HostPort> rebuilding = cluster.roles().rebuilding();
+        if (cluster.isReparenting() || rebuilding.isEmpty()) {
+            return null;
+        }
+        Reparent last = cluster.reparentOrNull();
+        long recently = System.currentTimeMillis() - AMBIGUOUS_PERIOD.toMillis();
+        boolean hasJustEnded = last != null && last.timeline().stream().anyMatch(step -> step.time() > recently);
+        if (rebuilding.size() == 1 && !hasJustEnded) {
+            return rebuilding.get(0);
+        }
+        throw HttpProblem.conflict("nothing was aborted: "
+                + (hasJustEnded ? "the switchover or failover has already ended" : "several rebuilds are running")
+                + "; to end a rebuild, run "
+                + rebuilding.stream().map(server -> Commands.abortRebuild(cluster.alias(), server)).collect(Collectors.joining(" or ")));
     }
 
     private static @Nullable Expected expected(ObjectNode body) {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.command.RoleState;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverRestrictions;
@@ -83,7 +84,9 @@ public record DryRuns(LocalNode node, Topology topology) {
         RegisteredCluster before = run.before().clusters().get(alias).orElseThrow();
         RegisteredCluster after = run.after().clusters().get(alias).orElseThrow();
         List<Effect> effects = new ArrayList<>();
-        if (command instanceof Command.AbortReparent) {
+        if (command instanceof Command.AbortRebuild abort) {
+            effects.add(describeAbortOfRebuild(before.roles(), after.roles(), abort.server()));
+        } else if (command instanceof Command.AbortReparent) {
             effects.add(describeAbort(before, after, run.after().isBlank(after)));
             describeReaction(forecast, "").ifPresent(effects::add);
             effects.addAll(describeRemainingBlockers(run, before, after));
@@ -178,6 +181,16 @@ public record DryRuns(LocalNode node, Topology topology) {
                 Severity.WARNING,
                 operation + " would end; " + master
                         + " would remain the master. Servers that do not replicate from it yet would not be repointed");
+    }
+
+    private static Effect describeAbortOfRebuild(RoleState before, RoleState after, HostPort server) {
+        if (before.runningRebuild(server).isEmpty()) {
+            return new Effect(null, "No rebuild of " + server + " is running; nothing would change");
+        }
+        String end = "The rebuild of " + server + " would end. ";
+        return after.has(server, RoleState.Flag.INCOMPLETE)
+                ? new Effect(Severity.CRITICAL, end + "The server would stay incomplete until it is rebuilt again")
+                : new Effect(null, end + "Nothing has been erased yet");
     }
 
     private static List<Effect> describeRestrictions(RegisteredCluster cluster, RegisteredCluster changed) {

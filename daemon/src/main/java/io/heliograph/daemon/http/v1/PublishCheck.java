@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.group.GroupQuery;
@@ -76,7 +77,7 @@ public final class PublishCheck {
     /**
      * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an administrator has
      * named the server.
-     * @throws HttpProblem 409 if the server is read-only or a replaced master, if a majority of the voters cannot reach it, or if it is not
+     * @throws HttpProblem 409 if the server is read-only, out of service or a replaced master, if a majority of the voters cannot reach it, or if it is not
      *     monitored while the published master accepts writes (any monitored server, if that master is not monitored either)
      */
     Approval check(String alias, HostPort master) {
@@ -105,6 +106,10 @@ public final class PublishCheck {
                     master,
                     List.of(master + " is not a monitored server of " + alias
                             + ", and was published without a probe; if it is mistyped, publish the right one"));
+        }
+        if (cluster.roles().isOutOfService(server)) {
+            throw HttpProblem.conflict(master + " cannot be published: it " + RebuildText.outOfService(cluster.roles(), server)
+                    + "; see heliograph cluster show " + alias);
         }
         if (cluster.roles().has(server, RoleState.Flag.REPLACED)) {
             throw HttpProblem.conflict(

@@ -122,14 +122,8 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
             return CompletableFuture.completedFuture(
                     ApiResponse.ok(ClusterJson.addOperation(cluster, json).set("readiness", clusters.assess(cluster))));
         }
-        List<String> problems = plan.problems();
-        if (problems.size() == 1) {
-            return CompletableFuture.completedFuture(ProblemKind.CONFLICT.response(problems.get(0), json));
-        }
-        if (!problems.isEmpty()) {
-            json.set("problems", Json.array(problems));
-            return CompletableFuture.completedFuture(
-                    ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json));
+        if (!plan.blockers().isEmpty()) {
+            return CompletableFuture.completedFuture(blocked(operation, plan.blockers(), json));
         }
         if (plan.lostTransactions() > maxLost) {
             throw HttpProblem.conflict(
@@ -144,6 +138,16 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                         .thenCompose(reparent -> awaitPostPromote(alias, reparent, end))
                         .thenApply(reparent -> result(alias, operation, json, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
+    }
+
+    /** The 409 for an operation with at least one blocker; has the fields of {@code json}. */
+    static ApiResponse blocked(String operation, List<Blocker> blockers, ObjectNode json) {
+        List<String> problems = blockers.stream().map(Blocker::text).toList();
+        if (problems.size() == 1) {
+            return ProblemKind.CONFLICT.response(problems.get(0), json);
+        }
+        json.set("problems", Json.array(problems));
+        return ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json);
     }
 
     /** Returns the newest state of the reparent, so that the response can report a failed hook. */

@@ -234,7 +234,9 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         Condition condition = errant == null || errant.isEmpty()
                 ? candidates.get(server).map(Candidate::condition).orElse(Condition.NONE)
                 : Condition.ERRANT_TRANSACTIONS;
-        if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
+        if (cluster.roles().isOutOfService(server) && !probe.writable()) {
+            return new Verdict(Severity.WARNING, cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete");
+        } else if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
             return new Verdict(null, probe.isReachable() ? "in maintenance" : "in maintenance, unreachable");
         } else if (probe.isAlias()) {
             return new Verdict(null, "second address");

@@ -267,7 +267,7 @@ paths:
             schema:
               type: object
               properties:
-                server: { description: "Accept the server that is at this address now, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
+                server: { description: "Accept the server that is at this address now, even an incomplete one, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
                 stopped: { description: "Declare that this unreachable replica is stopped, so that it leaves the semi-sync set. Leaves the cooldown alone.", $ref: "#/components/schemas/HostPort" }
                 dryRun: &dryRun { type: boolean, description: "Change nothing, and respond with the effects." }
               additionalProperties: false
@@ -281,7 +281,7 @@ paths:
     post:
       operationId: rejoin
       summary: Attach a server to the master
-      description: The server must be monitored, read-only, not replicating, and without errant transactions. Waits up to 15 s for the leader.
+      description: The server must be monitored, read-only, not replicating, neither incomplete nor being rebuilt, and without errant transactions. Waits up to 15 s for the leader.
       x-role: write
       requestBody:
         required: true
@@ -299,6 +299,47 @@ paths:
                   master: { $ref: "#/components/schemas/HostPort" }
                   outcome: { enum: [rejoined, unchanged, pending] }
                 required: [alias, server, master, outcome]
+                additionalProperties: false
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/rebuild:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: rebuild
+      summary: Erase a server, fill it with a copy of another one, and rejoin it
+      description: Responds when the rebuild has begun; follow it in the field rebuilds of the cluster. 409 lists the blockers.
+      x-role: admin
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                server: { $ref: "#/components/schemas/HostPort" }
+                donor: { description: "Default: a healthy replica, or else the master.", $ref: "#/components/schemas/HostPort" }
+                method: { description: "Default: clone, if the server has loaded that plugin.", enum: [clone, hook] }
+                discardErrant: { description: Erase errant transactions without saving them., type: boolean }
+                expectedErrant: { description: "Respond with 409 unless errantTransactions is still this, as in a dry run.", type: string }
+                dryRun: { type: boolean, description: Only runs the checks. }
+              required: [server]
+              additionalProperties: false
+      responses:
+        "200":
+          description: The rebuild has begun; for a dry run, its plan or its blockers.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  alias: { type: string }
+                  server: { $ref: "#/components/schemas/HostPort" }
+                  blockers: { description: "If there are any, the following fields are absent.", type: array, items: { $ref: "#/components/schemas/Blocker" } }
+                  donor: { $ref: "#/components/schemas/HostPort" }
+                  method: { enum: [clone, hook] }
+                  errantTransactions: { description: "A GTID set; empty if none is known.", type: string }
+                  warnings: { type: array, items: { type: string } }
+                  rebuild: { description: Absent after a dry run., $ref: "#/components/schemas/Rebuild" }
+                required: [alias, server, blockers]
                 additionalProperties: false
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/pause:
@@ -430,10 +471,12 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: abort
-      summary: End a running switchover or failover, and report the state of each server
+      summary: End a running switchover, failover or rebuild
       description: >-
         A switchover that has not published its candidate rolls back; the response waits up to 12 seconds for that. Otherwise the servers
         stay as they are. With automatic failover on, a cooldown begins unless the switchover rolls back or the promotion was finished.
+        Without server and expectedId, a rebuild is ended if no switchover or failover is running; 409 if several rebuilds are
+        running, or if a switchover or failover has ended in the last five minutes.
       x-role: write
       requestBody:
         content:
@@ -442,11 +485,12 @@ paths:
               type: object
               properties:
                 dryRun: *dryRun
+                server: { description: "End the rebuild of this server. Once its copy has begun, it stays incomplete.", $ref: "#/components/schemas/HostPort" }
                 expectedId: { description: "Respond with 409 if the running operation has a different id. Needs expectedPhase.", type: integer, minimum: 1 }
                 expectedPhase: { description: "Respond with 409 if the operation is running in another phase, in which the abort would have other effects.", enum: [demoting, promoting, repointing, done] }
               additionalProperties: false
       responses:
-        "200": { description: "Also if nothing was running.", content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Aborted" }, { $ref: "#/components/schemas/DryRun" }] } } } }
+        "200": { description: "Also if nothing was running.", content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Aborted" }, { $ref: "#/components/schemas/AbortedRebuild" }, { $ref: "#/components/schemas/DryRun" }] } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/discover:
     post:
@@ -836,7 +880,8 @@ components:
         next: { type: string, minLength: 1, description: What to do next. }
         outcome: { enum: [refused, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
-        problems: { description: "Errors in the configuration file, or the blockers of a switchover or failover.", type: array, items: { type: string } }
+        problems: { description: "Errors in the configuration file, or the blockers of an operation.", type: array, items: { type: string } }
+        server: { description: For a rebuild., $ref: "#/components/schemas/HostPort" }
         alias: { description: "For a switchover or failover; this field and the following ones are as in ReparentResult.", type: string }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { type: [string, "null"] }
@@ -1220,6 +1265,15 @@ components:
         lastOperation: { $ref: "#/components/schemas/Operation" }
       required: [outcome, effects]
       additionalProperties: false
+    AbortedRebuild:
+      type: object
+      properties:
+        alias: { type: string }
+        aborted: { description: Whether a rebuild of the server was running., type: boolean }
+        server: { $ref: "#/components/schemas/HostPort" }
+        rebuild: { $ref: "#/components/schemas/Rebuild" }
+      required: [alias, aborted, server]
+      additionalProperties: false
     Aborted:
       type: object
       properties:
@@ -1277,7 +1331,8 @@ components:
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
-            split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted]
+            split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted,
+            out-of-service, server-in-use, no-donor, version-mismatch, missing-hook]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
         command: { $ref: "#/components/schemas/Command" }

@@ -54,6 +54,9 @@ final class RelayedServers implements AutoCloseable {
     /** Precedes the command line of each MariaDB server. */
     List<String> commandPrefix = List.of();
 
+    /** Whether {@link #address} is the server's own, so that its {@link #network} has no effect. Set it before {@link #start}. */
+    boolean bypassesRelays;
+
     RelayedServers(Product product) {
         this.product = product;
     }
@@ -78,7 +81,7 @@ final class RelayedServers implements AutoCloseable {
             run(
                     number,
                     change.formatted(
-                            network(1).port(), server(1).user(), server(1).password()),
+                            Integer.parseInt(address(1).split(":")[1]), server(1).user(), server(1).password()),
                     "start replica");
         }
         run(1, "set global read_only = 0");
@@ -141,12 +144,16 @@ final class RelayedServers implements AutoCloseable {
         return product == Product.MARIADB ? mariaDb : mySql;
     }
 
+    RealServer process(int number) {
+        return server(number).process();
+    }
+
     TcpRelay network(int number) {
         return relays.get(number - 1);
     }
 
     String address(int number) {
-        return "127.0.0.1:" + network(number).port();
+        return bypassesRelays ? server(number).address() : "127.0.0.1:" + network(number).port();
     }
 
     List<String> addresses() {
@@ -227,6 +234,15 @@ final class RelayedServers implements AutoCloseable {
             for (String each : statements) {
                 statement.execute(each);
             }
+        }
+    }
+
+    /** For a server whose databases a clone has dropped. */
+    void runWithoutDatabase(int number, String sql) throws SQLException {
+        Server server = server(number);
+        try (Connection connection = DriverManager.getConnection(server.url().replaceFirst("/\\w+(?=\\?|$)", "/"), server.user(), server.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
         }
     }
 

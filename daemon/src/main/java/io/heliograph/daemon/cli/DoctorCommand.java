@@ -49,6 +49,9 @@ final class DoctorCommand extends ClientCommand {
     @Option(names = "--cnf", description = "Print the settings to append to the server's option file instead.")
     boolean cnf;
 
+    @Option(names = "--rebuild", description = "Include what a rebuild needs; implied if automatic rebuild is on.")
+    boolean rebuild;
+
     @Option(
             names = "--server",
             paramLabel = "SERVER",
@@ -100,7 +103,8 @@ final class DoctorCommand extends ClientCommand {
             throw CliException.usage("--sql and --cnf print text; without them, the JSON has the facts for both");
         }
         String named = server == null ? null : parse(server);
-        JsonNode checklist = api(timeoutOr(TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/doctor", "{}");
+        JsonNode checklist = api(timeoutOr(TIMEOUT))
+                .call("POST", ClusterCommand.path(alias) + "/doctor", rebuild ? "{\"rebuild\":true}" : "{}");
         if (!sql && !cnf) {
             print(checklist, () -> printChecks(checklist));
             return checklist.path("ok").asBoolean() ? ExitCodes.DONE : ExitCodes.REFUSED;
@@ -114,6 +118,11 @@ final class DoctorCommand extends ClientCommand {
         }
         throw CliException.refused(address + " is not a monitored server of " + alias + "; those are "
                 + String.join(", ", checklist.path("servers").findValuesAsText("server")));
+    }
+
+    /** For the commands that this one suggests. */
+    private String arguments() {
+        return alias + (rebuild ? " --rebuild" : "");
     }
 
     private static String parse(String address) {
@@ -157,10 +166,11 @@ final class DoctorCommand extends ClientCommand {
         for (JsonNode remedy : checklist.path("servers")) {
             HostPort address = addressOf(remedy);
             if (SetupScript.isNeeded(remedy)) {
-                printLine("Statements for " + address + ": heliograph doctor " + alias + " --sql --server " + address);
+                printLine("Statements for " + address + ": heliograph doctor " + arguments() + " --sql --server "
+                        + address);
             }
         }
-        printLine("Option files are not checked; to see what they need: heliograph doctor " + alias
+        printLine("Option files are not checked; to see what they need: heliograph doctor " + arguments()
                 + " --cnf --server SERVER");
     }
 
@@ -182,7 +192,7 @@ final class DoctorCommand extends ClientCommand {
                         statements.isEmpty()
                                 ? address + " needs no statement"
                                 : "these statements are for " + address + "; afterwards, run heliograph doctor "
-                                        + alias);
+                                        + arguments());
         return ExitCodes.DONE;
     }
 
@@ -212,7 +222,7 @@ final class DoctorCommand extends ClientCommand {
         List<String> options = SetupScript.options(remedy);
         if (options.isEmpty()) {
             throw CliException.refused("the settings of " + address + " are unknown, because it cannot be probed; run"
-                    + " heliograph doctor " + alias);
+                    + " heliograph doctor " + arguments());
         }
         printLine(""); // the file may not end with a line break
         printLine("[mysqld]");

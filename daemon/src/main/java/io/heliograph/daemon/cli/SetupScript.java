@@ -43,10 +43,11 @@ final class SetupScript {
             "log_bin",
             "event_scheduler = ON",
             "plugin_load_add = semisync_(master|slave|source|replica)\\.so",
+            "plugin_load_add = mysql_clone\\.so",
             "(loose_)?rpl_semi_sync_(master|source)_(timeout = [1-9][0-9]{7,18}|wait_point = AFTER_SYNC)",
             "init_rpl_role = SLAVE");
 
-    private static final String REPLICATION_PRIVILEGES = "replication slave";
+    private static final String REPLICATION_PRIVILEGES = "replication slave|backup_admin";
 
     private static final String MONITOR_PRIVILEGES =
             "process|replication client|slave monitor|select on performance_schema\\.replication_group_members";
@@ -54,6 +55,7 @@ final class SetupScript {
     private static final String ADMIN_PRIVILEGES = String.join(
             "|",
             MONITOR_PRIVILEGES,
+            "show databases|clone_admin|select on (performance_schema\\.\\*|mysql\\.(global_grants|role_edges))",
             "reload|event|binlog monitor",
             "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
@@ -155,6 +157,7 @@ final class SetupScript {
     static boolean isNeeded(JsonNode needs) {
         return !needs.path("accounts").isEmpty()
                 || !needs.path("semiSyncPlugins").isEmpty()
+                || needs.path("clonePlugin").asBoolean()
                 || needs.path("syncBinlog").asBoolean()
                 || needs.hasNonNull("writableReplicaId");
     }
@@ -194,8 +197,9 @@ final class SetupScript {
             addGrants(sql, account, privileges);
         });
         List<String> plugins = ApiClient.strings(needs.path("semiSyncPlugins"));
-        if (!plugins.isEmpty()) {
-            addPlugins(sql, plugins);
+        boolean needsClone = needs.path("clonePlugin").asBoolean();
+        if (!plugins.isEmpty() || needsClone) {
+            addPlugins(sql, plugins, needsClone);
         }
         if (needs.hasNonNull("writableReplicaId")) {
             addReadOnly(
@@ -234,17 +238,27 @@ final class SetupScript {
     }
 
     /** {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused under {@code super_read_only}; {@code read_only} stays on. */
-    private static void addPlugins(List<String> sql, List<String> sides) {
+    private static void addPlugins(List<String> sql, List<String> sides, boolean needsClone) {
         sql.add("set @super_read_only = @@global.super_read_only, global super_read_only = 0");
         for (String side : sides) {
             String names = side.matches("source|master") ? "source|master" : "replica|slave";
-            sql.add(
-                    ("set @install = if(exists (select 1 from information_schema.plugins where plugin_name regexp '^rpl_semi_sync_(%s)'),"
-                                    + " 'do 0', 'install plugin rpl_semi_sync_%2$s soname ''semisync_%2$s.so''')")
-                            .formatted(names, checked("plugin", side, names)));
-            sql.addAll(List.of("prepare install from @install", "execute install"));
+            addPlugin(
+                    sql,
+                    "^rpl_semi_sync_(" + names + ")",
+                    "rpl_semi_sync_" + checked("plugin", side, names),
+                    "semisync_" + side);
+        }
+        if (needsClone) {
+            addPlugin(sql, "^clone$", "clone", "mysql_clone");
         }
         sql.add("set global super_read_only = @super_read_only");
+    }
+
+    private static void addPlugin(List<String> sql, String unlessLoaded, String name, String library) {
+        sql.add(("set @install = if(exists (select 1 from information_schema.plugins where plugin_name regexp '%s'),"
+                        + " 'do 0', 'install plugin %s soname ''%s.so''')")
+                .formatted(unlessLoaded, name, library));
+        sql.addAll(List.of("prepare install from @install", "execute install"));
     }
 
     /** Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes. */

@@ -3,6 +3,7 @@ package io.heliograph.daemon.db;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,15 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         options.add(new Option(prefix + "_wait_point", RoleSettings.WAIT_POINT));
         options.addAll(status.flavor().semiSyncRecoveryOptions());
         return new OptionFile(options, restartFor);
+    }
+
+    /** For a server that has not loaded the clone plugin. */
+    public OptionFile withClonePlugin() {
+        return new OptionFile(
+                Stream.concat(options.stream(), Stream.of(new Option("plugin_load_add", "mysql_clone.so")))
+                        .toList(),
+                Stream.concat(restartFor.stream(), Stream.of("the clone plugin, unless you install it with --sql"))
+                        .toList());
     }
 
     /** The variables that must be on, but are not, for a server to pass replicated transactions on. Neither is dynamic. */

@@ -5,7 +5,6 @@ import io.heliograph.daemon.db.CopyFacts.LastClone;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

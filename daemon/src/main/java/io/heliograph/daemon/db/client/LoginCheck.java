@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param denial why the server has rejected the user or its password; empty after a login
  * @param missing the required privileges that the account lacks; after a denial, all that a new account needs
  * @param recommended likewise, the privileges without which only some checks fail
- * @param all the required and the recommended privileges on this server, whether the account has them or not
+ * @param forRebuild likewise, those that only a rebuild needs; empty unless the cluster uses rebuilds
+ * @param all the privileges of these three kinds on this server, whether the account has them or not
  */
 @JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record LoginCheck(
@@ -29,7 +30,28 @@ public record LoginCheck(
         String denial,
         List<String> missing,
         List<String> recommended,
+        List<String> forRebuild,
         List<String> all) {
+
+    /** How the servers of a cluster are rebuilt. */
+    public enum Rebuilds {
+        NEVER,
+        WITH_HOOK,
+        WITHOUT_HOOK;
+
+        /** Whether a server would be cloned. A loaded plugin goes before the {@code rebuild} hook. */
+        public boolean usesClone(Flavor flavor, boolean hasPlugin) {
+            return this != NEVER && flavor.supportsClone() && (hasPlugin || this == WITHOUT_HOOK);
+        }
+
+        private List<String> privileges(Flavor flavor, boolean hasPlugin) {
+            return union(
+                    this == NEVER ? List.of() : List.of(Privileges.SHOW_DATABASES),
+                    usesClone(flavor, hasPlugin)
+                            ? union(Privileges.CLONE_RECIPIENT, Privileges.DONOR_CHECK)
+                            : List.of());
+        }
+    }
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -39,10 +61,10 @@ public record LoginCheck(
      * @param isAdmin whether to check the admin user; otherwise the monitoring user
      * @return an error only if neither a new account nor a grant would help
      */
-    public static Outcome<LoginCheck> run(DatabaseProbe probe, HostPort server, boolean isAdmin) {
+    public static Outcome<LoginCheck> run(DatabaseProbe probe, HostPort server, boolean isAdmin, Rebuilds rebuilds) {
         return ServerRequest.outcomeOf(() -> {
             try (ServerSession session = ServerSession.awaitLogin(probe.openSession(server, isAdmin))) {
-                return ofAccount(session, isAdmin);
+                return ofAccount(session, isAdmin, rebuilds);
             } catch (ServerError e) {
                 ServerError.Denial denial = e.denial();
                 if (denial == null) {
@@ -51,6 +73,7 @@ public record LoginCheck(
                 Flavor flavor = denial.flavor();
                 List<String> required = required(flavor, isAdmin, false);
                 List<String> recommended = recommended(flavor, isAdmin);
+                List<String> forRebuild = isAdmin ? rebuilds.privileges(flavor, false) : List.of();
                 return new LoginCheck(
                         denial.user(),
                         denial.client(),
@@ -58,12 +81,14 @@ public record LoginCheck(
                         Objects.requireNonNull(e.getMessage()),
                         required,
                         recommended,
-                        union(required, recommended));
+                        forRebuild,
+                        union(union(required, recommended), forRebuild));
             }
         });
     }
 
-    private static LoginCheck ofAccount(ServerSession session, boolean isAdmin) throws ServerError, IOException {
+    private static LoginCheck ofAccount(ServerSession session, boolean isAdmin, Rebuilds rebuilds)
+            throws ServerError, IOException {
         Flavor flavor = session.flavor();
         String account =
                 session.run("select current_user() as me", TIMEOUT).get(0).getOrDefault("me", "");
@@ -90,12 +115,23 @@ public record LoginCheck(
         }
         String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
         List<String> all = union(union(required, missing), recommended(flavor, isAdmin));
-        return new LoginCheck(session.user(), host, flavor.needsSemiSyncPlugins(), "", missing, recommended, all);
+        List<String> forRebuild = isAdmin && rebuilds != Rebuilds.NEVER
+                ? rebuilds.privileges(flavor, CopyQueries.hasClonePlugin(session))
+                : List.of();
+        return new LoginCheck(
+                session.user(),
+                host,
+                flavor.needsSemiSyncPlugins(),
+                "",
+                missing,
+                recommended,
+                forRebuild.isEmpty() ? forRebuild : Privileges.missing(session, forRebuild),
+                union(all, forRebuild));
     }
 
-    /** The required and the recommended privileges that the account lacks. */
+    /** All the privileges that the account lacks. */
     public List<String> lacking() {
-        return union(missing, recommended);
+        return union(union(missing, recommended), forRebuild);
     }
 
     private static List<String> required(Flavor flavor, boolean isAdmin, boolean runsEvents) {

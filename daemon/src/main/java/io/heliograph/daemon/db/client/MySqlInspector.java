@@ -12,6 +12,7 @@ import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -61,6 +62,11 @@ public final class MySqlInspector implements AutoCloseable {
     /** What a rebuild must know about this server. Needs no earlier {@link #status}. Without a replication user, it lacks nothing as a donor. */
     public synchronized CopyFacts copyFacts() throws ServerError, IOException {
         return CopyQueries.read(admin, replication.get());
+    }
+
+    /** By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's user may not see them. */
+    public synchronized Map<String, Boolean> donorAccounts(String user) throws ServerError, IOException {
+        return CopyQueries.donorAccounts(admin, user);
     }
 
     /** Whether an event is scheduled. */

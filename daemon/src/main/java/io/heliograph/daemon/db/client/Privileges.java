@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The privileges that Heliograph's users need on MySQL and MariaDB. A global one is named as {@code show grants} prints it; any other
@@ -33,6 +32,9 @@ final class Privileges {
 
     /** Of the replication user. */
     static final String CLONE_DONOR = "BACKUP_ADMIN";
+
+    /** Let the admin user see whether the replication user has {@link #CLONE_DONOR}. */
+    static final List<String> DONOR_CHECK = List.of("select on mysql.global_grants", "select on mysql.role_edges");
 
     /** For a table, and for a column. */
     static final Set<String> SELECT_DENIED_ERRORS = Set.of("1142", "1143");
@@ -75,7 +77,9 @@ final class Privileges {
     }
 
     private static boolean maySelect(ServerSession session, String privilege) throws IOException {
-String tables = privilege.equals(CLONE_TABLES) ? "performance_schema.clone_status, performance_schema.clone_progress" : privilege.substring(SELECT_ON.length());
+        String tables = privilege.equals(CLONE_TABLES)
+                ? "performance_schema.clone_status, performance_schema.clone_progress"
+                : privilege.substring(SELECT_ON.length());
         try {
             session.run("select * from " + tables + " limit 0", TIMEOUT);
             return true;

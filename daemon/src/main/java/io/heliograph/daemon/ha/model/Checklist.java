@@ -18,7 +18,9 @@ public record Checklist(List<Check> checks, List<Remedy> remedies) {
     public enum Need {
         MONITORING,
         SWITCHOVER,
-        AUTO_FAILOVER
+        AUTO_FAILOVER,
+        /** Does not need {@link #AUTO_FAILOVER}. Checked only for a cluster that uses rebuilds. */
+        REBUILD
     }
 
     /** The result of one check. */

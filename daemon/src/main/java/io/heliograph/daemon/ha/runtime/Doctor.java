@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.runtime;
 import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
@@ -21,6 +22,7 @@ import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Checklist.Check;
 import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.RegisteredCluster;
@@ -51,6 +53,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +75,7 @@ public final class Doctor {
         REPLICATION
     }
 
-    private record LoginRequest(String alias, List<HostPort> servers) {}
+    private record LoginRequest(String alias, List<HostPort> servers, LoginCheck.Rebuilds rebuilds) {}
 
     /**
      * One node's response.
@@ -82,13 +85,17 @@ public final class Doctor {
      * @param ofCluster the users that are configured for this cluster alone
      */
     private record Logins(
-            Map<User, Map<HostPort, Outcome<LoginCheck>>> logins, String replicationUser, Set<User> ofCluster) {}
+            Map<User, Map<HostPort, Outcome<LoginCheck>>> logins,
+            String replicationUser,
+            Set<User> ofCluster,
+            Set<Hook> hooks) {}
 
     /** Collects the {@link ServerNeeds} of one server. */
     private static final class Needs {
         final Set<Account> accounts = new LinkedHashSet<>();
         final Set<String> gaps = new LinkedHashSet<>();
         List<String> semiSyncPlugins = List.of();
+        boolean clonePlugin;
         boolean syncBinlog;
 
         @Nullable
@@ -96,7 +103,12 @@ public final class Doctor {
 
         ServerNeeds result() {
             return new ServerNeeds(
-                    List.copyOf(accounts), semiSyncPlugins, syncBinlog, writableReplicaId, List.copyOf(gaps));
+                    List.copyOf(accounts),
+                    semiSyncPlugins,
+                    clonePlugin,
+                    syncBinlog,
+                    writableReplicaId,
+                    List.copyOf(gaps));
         }
     }
 
@@ -128,7 +140,8 @@ public final class Doctor {
                                 () -> LoginCheck.run(
                                         Objects.requireNonNull(settings.probes().get(Monitoring.Kind.MYSQL)),
                                         server,
-                                        user == User.ADMIN),
+                                        user == User.ADMIN,
+                                        request.rebuilds()),
                                 threads)
                         .completeOnTimeout(
                                 Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
@@ -142,7 +155,8 @@ public final class Doctor {
                 .thenApply(done -> new Logins(
                         logins,
                         replication == null ? "" : replication.user(),
-                        settings.usersOfCluster().apply(request.alias())));
+                        settings.usersOfCluster().apply(request.alias()),
+                        Set.copyOf(settings.hooks().keySet())));
     }
 
     private boolean hasLogin() {
@@ -153,9 +167,15 @@ public final class Doctor {
      * Checks a cluster. A failed query is part of the result, and is not thrown.
      *
      * @param cluster must be monitored as MySQL or MariaDB
+     * @param includesRebuild whether to check what a rebuild needs even if automatic rebuild is off
      */
-    public Checklist check(RegisteredCluster cluster) {
-        return new Examination(cluster).run();
+    public Checklist check(RegisteredCluster cluster, boolean includesRebuild) {
+        LoginCheck.Rebuilds rebuilds =
+                topology.isConfigured(Hook.REBUILD) ? LoginCheck.Rebuilds.WITH_HOOK : LoginCheck.Rebuilds.WITHOUT_HOOK;
+        return new Examination(
+                        cluster,
+                        includesRebuild || cluster.policy().isAutoRebuild() ? rebuilds : LoginCheck.Rebuilds.NEVER)
+                .run();
     }
 
     /** The state of one {@link #check}. */
@@ -163,6 +183,7 @@ public final class Doctor {
         private final RegisteredCluster cluster;
         private final List<HostPort> servers;
         private final HostPort master;
+        private final LoginCheck.Rebuilds rebuilds;
         private final ReparentPlanner planner = topology.planner(false);
         /** The nodes that responded, by id. */
         private final Map<String, Logins> nodes = new TreeMap<>();
@@ -171,14 +192,15 @@ public final class Doctor {
         private final Map<HostPort, Needs> needs = new HashMap<>();
         private final Map<HostPort, OptionFile> optionFiles = new HashMap<>();
 
-        Examination(RegisteredCluster cluster) {
+        Examination(RegisteredCluster cluster, LoginCheck.Rebuilds rebuilds) {
+            this.rebuilds = rebuilds;
             this.cluster = cluster;
             this.servers = cluster.monitoring().orElseThrow().servers();
             this.master = cluster.master().address();
         }
 
         Checklist run() {
-            query.broadcast(new LoginRequest(cluster.alias(), servers), LOGIN_TIMEOUT.plusSeconds(2))
+            query.broadcast(new LoginRequest(cluster.alias(), servers, rebuilds), LOGIN_TIMEOUT.plusSeconds(2))
                     .join()
                     .forEach((member, response) -> checkNode(member.id(), response.orElse(null)));
             for (User user : List.of(User.MONITOR, User.ADMIN)) {
@@ -189,6 +211,9 @@ public final class Doctor {
                     checkReplicationUser(connections);
                     checkSettings(connections);
                     checkOperations(connections);
+                    if (rebuilds != LoginCheck.Rebuilds.NEVER) {
+                        checkRebuild(connections);
+                    }
                 }
             } else {
                 String cause = hasLogin()
@@ -255,13 +280,23 @@ public final class Doctor {
                 Outcome<LoginCheck> outcome = login(node, user, server);
                 results.computeIfAbsent(describe(server, need, outcome), unused -> new ArrayList<>())
                         .add(id);
+                outcome.result()
+                        .filter(login ->
+                                login.denial().isEmpty() && !login.forRebuild().isEmpty())
+                        .map(login -> new Check(
+                                server,
+                                Need.REBUILD,
+                                State.MISSING,
+                                login.user() + " lacks " + names(login.forRebuild())))
+                        .ifPresent(check -> results.computeIfAbsent(check, unused -> new ArrayList<>())
+                                .add(id));
                 outcome.result().ifPresent(login -> repair(id, node, user, server, login));
                 if (outcome.state() != Outcome.State.OK && server.equals(master)) {
                     needs(master).gaps.add("node " + id + " cannot log in: " + outcome.message());
                 }
             });
-            results.forEach((check, ids) ->
-                    add(server, need, check.state(), "from " + String.join(", ", ids) + ": " + check.message()));
+            results.forEach((check, ids) -> add(
+                    server, check.need(), check.state(), "from " + String.join(", ", ids) + ": " + check.message()));
         }
 
         private static Check describe(HostPort server, Need need, Outcome<LoginCheck> outcome) {
@@ -609,6 +644,91 @@ public final class Doctor {
                 add(server, Need.SWITCHOVER, State.WARNING, "is a replica, but accepts writes");
                 needs(server).writableReplicaId = status.id();
             }
+        }
+
+        // ---- rebuild
+
+        private void checkRebuild(PreflightServers connections) {
+            boolean needsHook = false;
+            for (HostPort server : servers) {
+                MySqlInspector admin = connections.get(server);
+                CopyFacts facts = connections.statuses().containsKey(server)
+                        ? outcomeOf(admin::copyFacts).value()
+                        : null;
+                if (facts == null) {
+                    add(server, Need.REBUILD, State.UNKNOWN, "not checked without an admin login");
+                } else if (rebuilds.usesClone(admin.last().flavor(), facts.hasClonePlugin())) {
+                    checkClonePlugin(server, facts);
+                    checkDonorAccounts(server, admin);
+                } else {
+                    needsHook = true;
+                }
+            }
+            checkHook(
+                    Hook.PRE_REBUILD,
+                    cluster.policy().isAutoRebuild() ? State.MISSING : State.WARNING,
+                    "errant transactions cannot be saved");
+            if (needsHook
+                    || nodes.values().stream().anyMatch(node -> node.hooks().contains(Hook.REBUILD))) {
+                checkHook(
+                        Hook.REBUILD,
+                        needsHook ? State.MISSING : State.WARNING,
+                        "a server without the clone plugin cannot be rebuilt");
+            }
+        }
+
+        private void checkClonePlugin(HostPort server, CopyFacts facts) {
+            if (facts.hasClonePlugin()) {
+                add(server, Need.REBUILD, State.OK, "has the clone plugin");
+            } else {
+                add(server, Need.REBUILD, State.MISSING, "needs the clone plugin: plugin_load_add = mysql_clone.so");
+                needs(server).clonePlugin = true;
+                optionFiles.computeIfPresent(server, (unused, file) -> file.withClonePlugin());
+            }
+        }
+
+        /** As in {@link #repair}, only the master names the accounts that get a grant. */
+        private void checkDonorAccounts(HostPort server, MySqlInspector admin) {
+            Logins node = nodes.get(self);
+            if (node == null || node.replicationUser().isEmpty()) {
+                return;
+            }
+            String user = node.replicationUser();
+            Map<String, Boolean> accounts =
+                    outcomeOf(() -> admin.donorAccounts(user)).result().orElse(Map.of());
+            if (accounts.isEmpty()) {
+                add(
+                        server,
+                        Need.REBUILD,
+                        State.UNKNOWN,
+                        user + " needs backup_admin, which is checked once the accounts and grants above exist");
+            }
+            accounts.forEach((host, isGranted) -> {
+                add(
+                        server,
+                        Need.REBUILD,
+                        isGranted ? State.OK : State.MISSING,
+                        user + " from " + host + (isGranted ? " has backup_admin, or a role" : " lacks backup_admin"));
+                if (!isGranted && server.equals(master)) {
+                    needs(master)
+                            .accounts
+                            .add(account(node, User.REPLICATION, user, host, false, List.of("backup_admin")));
+                }
+            });
+        }
+
+        /** Any node can become the leader, which runs the hook. */
+        private void checkHook(Hook hook, State ifUnset, String consequence) {
+            Map<Boolean, String> ids = nodes.entrySet().stream()
+                    .collect(Collectors.groupingBy(
+                            node -> node.getValue().hooks().contains(hook),
+                            Collectors.mapping(Map.Entry::getKey, Collectors.joining(", "))));
+            ids.forEach((isSet, names) -> add(
+                    null,
+                    Need.REBUILD,
+                    isSet ? State.OK : ifUnset,
+                    "hooks." + hook.text()
+                            + (isSet ? " is set on " + names : " is not set on " + names + ", so " + consequence)));
         }
 
         // ---- the controller's checks

@@ -15,6 +15,7 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.fsm.RegisteredCluster;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -27,6 +28,7 @@ public record DoctorApi(LocalNode node, Topology topology) {
     }
 
     private CompletableFuture<ApiResponse> check(ApiRequest request) {
+        boolean includesRebuild = Json.flag(Fields.optionalBody(request, List.of("rebuild")), "rebuild");
         node.catchUp(); // account statements are for the current master only
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         Monitoring monitoring =
@@ -35,7 +37,7 @@ public record DoctorApi(LocalNode node, Topology topology) {
             throw HttpProblem.conflict("doctor supports only MySQL and MariaDB; heliograph cluster show "
                     + cluster.alias() + " shows whether the nodes can log in");
         }
-        Checklist checklist = topology.doctor().check(cluster);
+        Checklist checklist = topology.doctor().check(cluster, includesRebuild);
         ObjectNode json = Json.object()
                 .put("alias", cluster.alias())
                 .put("master", cluster.master().address().toString())
@@ -66,6 +68,7 @@ public record DoctorApi(LocalNode node, Topology topology) {
                 .put("denied", each.isDenied())
                 .set("privileges", Json.array(each.privileges())));
         json.set("semiSyncPlugins", Json.array(needs.semiSyncPlugins()));
+        json.put("clonePlugin", needs.clonePlugin());
         json.put("syncBinlog", needs.syncBinlog()).put("writableReplicaId", needs.writableReplicaId());
         json.set("gaps", Json.array(needs.gaps()));
         ArrayNode options = json.putArray("options");

@@ -252,6 +252,14 @@ paths:
       operationId: checkCluster
       summary: Check what monitoring, switchover and automatic failover need of a cluster's servers; changes nothing
       x-role: write
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                rebuild: { description: Include what a rebuild needs; implied if automatic rebuild is on., type: boolean, default: false }
+              additionalProperties: false
       responses:
         "200": { description: "The checklist, also if something is missing.", content: { application/json: { schema: { $ref: "#/components/schemas/Checklist" } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -1031,7 +1039,7 @@ components:
             type: object
             properties:
               server: { type: [string, "null"], description: Null for the whole cluster. }
-              neededFor: { type: string, enum: [monitoring, switchover, auto-failover] }
+              neededFor: { type: string, enum: [monitoring, switchover, auto-failover, rebuild] }
               state: { type: string, enum: [ok, automatic, note, warning, unknown, missing], description: "automatic: enabling automatic failover sets it. note: a risk whose remedy the nodes cannot see." }
               message: { type: string }
             required: [server, neededFor, state, message]
@@ -1058,6 +1066,7 @@ components:
                   required: [user, host, login, ofCluster, forNode, denied, privileges]
                   additionalProperties: false
               semiSyncPlugins: { type: array, items: { type: string, enum: [source, replica, master, slave] }, description: The plugins to install. }
+              clonePlugin: { type: boolean, description: Whether the clone plugin must be installed. }
               syncBinlog: { type: boolean, description: Whether it needs sync_binlog = 1. }
               writableReplicaId: { type: [string, "null"], description: Its server_id or server_uuid if it is a replica that accepts writes. }
               gaps: { type: array, items: { type: string }, description: Why it may lack more. }
@@ -1066,7 +1075,7 @@ components:
                 description: Settings for its option file; empty if it cannot be probed.
                 items: { type: object, properties: { name: { type: string }, value: { type: [string, "null"] } }, required: [name, value], additionalProperties: false }
               restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
-            required: [server, accounts, semiSyncPlugins, syncBinlog, writableReplicaId, gaps, options, restartFor]
+            required: [server, accounts, semiSyncPlugins, clonePlugin, syncBinlog, writableReplicaId, gaps, options, restartFor]
             additionalProperties: false
       required: [alias, master, ok, checks, servers]
       additionalProperties: false

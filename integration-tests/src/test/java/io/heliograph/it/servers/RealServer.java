@@ -31,6 +31,16 @@ public abstract sealed class RealServer implements AutoCloseable
         launch();
     }
 
+    /** Whether the process exists, even if it is paused or not ready. */
+    public boolean isAlive() {
+        return host.isAlive();
+    }
+
+    /** The end of the server's log. */
+    public String lastLines() {
+        return host.lastLines();
+    }
+
     /** Starts the server again unless it is running; does not wait. */
     void startAgainIfStopped() {
         if (!host.isAlive()) {

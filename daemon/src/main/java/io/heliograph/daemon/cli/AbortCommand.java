@@ -1,13 +1,12 @@
 package io.heliograph.daemon.cli;
 
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code heliograph abort}. */
@@ -16,7 +15,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "End a running switchover, failover or rebuild.",
             "A switchover that has not published its candidate rolls back. Otherwise the servers stay as they are."
- + " A server whose copy has begun stays incomplete."
+                    + " A server whose copy has begun stays incomplete."
         },
         footer = {"heliograph abort orders", "heliograph abort orders --server db1:3306 --dry-run"})
 final class AbortCommand extends ClientCommand {
@@ -24,7 +23,11 @@ final class AbortCommand extends ClientCommand {
     @Parameters(paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
-    @Option(names = "--server", paramLabel = "SERVER", description = "End the rebuild of this server. Required if several are running, and until five minutes after a switchover or failover.")
+    @Option(
+            names = "--server",
+            paramLabel = "SERVER",
+            description =
+                    "End the rebuild of this server. Required if several are running, and until five minutes after a switchover or failover.")
     @Nullable
     String server;
 
@@ -36,12 +39,20 @@ final class AbortCommand extends ClientCommand {
         RequestBody body = new RequestBody().put("server", server).flag("dryRun", dryRun);
         JsonNode response;
         try (Progress progress = progress("aborting")) {
-            response = api(timeoutOr(ReparentCommand.TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/abort", body.json().isEmpty() ? "" : body.text());
+            response = api(timeoutOr(ReparentCommand.TIMEOUT))
+                    .call(
+                            "POST",
+                            ClusterCommand.path(alias) + "/abort",
+                            body.json().isEmpty() ? "" : body.text());
         }
         if (dryRun) {
-            return print(response, () -> response.path("effects").findValuesAsText("text").forEach(this::printLine));
+            return print(
+                    response,
+                    () -> response.path("effects").findValuesAsText("text").forEach(this::printLine));
         }
-        return response.has("server") ? print(response, describeRebuild(response)) : print(response, () -> printReparent(response));
+        return response.has("server")
+                ? print(response, describeRebuild(response))
+                : print(response, () -> printReparent(response));
     }
 
     private String describeRebuild(JsonNode response) {

@@ -78,8 +78,9 @@ final class ClusterShowCommand extends ClientCommand {
     }
 
     private void printRebuild(JsonNode rebuild) {
-        printLine((rebuild.path("running").asBoolean() ? "running" : "last") + " rebuild of " + rebuild.path("server").asText()
-                + ": " + rebuild.path("phase").asText() + ", " + ClusterText.copy(rebuild));
+        printLine((rebuild.path("running").asBoolean() ? "running" : "last") + " rebuild of "
+                + rebuild.path("server").asText() + ": " + rebuild.path("phase").asText() + ", "
+                + ClusterText.copy(rebuild));
         ClusterText.timeline(rebuild).forEach(this::printLine);
         ClusterText.progress(rebuild).forEach(this::printLine);
     }

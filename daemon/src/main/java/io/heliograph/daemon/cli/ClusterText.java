@@ -1,11 +1,11 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.ha.explain.RebuildText;
-import io.heliograph.command.Rebuild;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.FailoverPolicy.Timing;
+import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -113,13 +113,15 @@ final class ClusterText {
 
     /** The donor and the method of a rebuild, or of its plan. */
     static String copy(JsonNode rebuild) {
-        return "donor " + rebuild.path("donor").asText() + ", method " + rebuild.path("method").asText();
+        return "donor " + rebuild.path("donor").asText() + ", method "
+                + rebuild.path("method").asText();
     }
 
     /** What the timeline of a running rebuild does not show: how far its copy is, and what it waits for now. */
     static List<String> progress(JsonNode rebuild) {
         List<String> lines = new ArrayList<>();
-        Rebuild.Progress progress = new Rebuild.Progress(rebuild.path("bytes").asLong(), rebuild.path("totalBytes").asLong());
+        Rebuild.Progress progress = new Rebuild.Progress(
+                rebuild.path("bytes").asLong(), rebuild.path("totalBytes").asLong());
         if (rebuild.path("phase").asText().equals("copying") && progress.bytes() > 0) {
             lines.add("  progress: " + RebuildText.progress(progress));
         }
@@ -132,7 +134,8 @@ final class ClusterText {
     /** The state in which a failed or aborted rebuild has left its server. */
     static String aftermath(String alias, JsonNode rebuild) {
         return rebuild.path("incomplete").asBoolean()
-                ? "the server is incomplete until you run heliograph rebuild " + alias + " " + rebuild.path("server").asText()
+                ? "the server is incomplete until you run heliograph rebuild " + alias + " "
+                        + rebuild.path("server").asText()
                 : "nothing was erased";
     }
 

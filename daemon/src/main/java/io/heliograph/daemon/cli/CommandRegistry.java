@@ -20,7 +20,8 @@ final class CommandRegistry {
                             "switchover",
                             "failover",
                             "abort",
-                            "rejoin","rebuild",
+                            "rejoin",
+                            "rebuild",
                             "acknowledge",
                             "pause",
                             "maintenance",
@@ -66,7 +67,7 @@ final class CommandRegistry {
             case "abort" -> new AbortCommand();
             case "rejoin" -> new RejoinCommand();
             case "rebuild" -> new RebuildCommand();
-case "acknowledge" -> new AcknowledgeCommand();
+            case "acknowledge" -> new AcknowledgeCommand();
             case "history" -> new HistoryCommand();
             case "pause" -> new PauseCommand.Pause();
             case "maintenance" -> new PauseCommand.Maintenance();

@@ -1,11 +1,11 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.cli.terminal.Progress;
-import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.cli.client.ApiClient;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Progress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,18 +40,27 @@ final class RebuildCommand extends ClientCommand {
     @Parameters(index = "1", paramLabel = "SERVER", description = "The server whose data is replaced.")
     String server = "";
 
-    @Option(names = "--donor", paramLabel = "SERVER", description = "The server to copy; default: a healthy replica, or else the master.")
+    @Option(
+            names = "--donor",
+            paramLabel = "SERVER",
+            description = "The server to copy; default: a healthy replica, or else the master.")
     @Nullable
     String donor;
 
-    @Option(names = "--method", paramLabel = "clone|hook", description = "MySQL's clone plugin, or hooks.rebuild; default: the plugin, if the server has loaded it.")
+    @Option(
+            names = "--method",
+            paramLabel = "clone|hook",
+            description = "MySQL's clone plugin, or hooks.rebuild; default: the plugin, if the server has loaded it.")
     @Nullable
     String method;
 
     @Option(names = "--discard-errant", description = "Erase errant transactions without saving them.")
     boolean discardErrant;
 
-    @Option(names = "--dry-run", description = "Show the donor, the method and the blockers; change nothing. Exit code 1 if there are blockers.")
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Show the donor, the method and the blockers; change nothing. Exit code 1 if there are blockers.")
     boolean dryRun;
 
     @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
@@ -115,7 +124,8 @@ final class RebuildCommand extends ClientCommand {
                 .put("expectedErrant", confirmedErrant)
                 .flag("dryRun", isDryRun);
         try (Progress progress = progress("checking the servers")) {
-            return api(timeoutOr(ReparentCommand.TIMEOUT)).call("POST", ClusterCommand.path(alias) + "/rebuild", body.text());
+            return api(timeoutOr(ReparentCommand.TIMEOUT))
+                    .call("POST", ClusterCommand.path(alias) + "/rebuild", body.text());
         } catch (CliException e) {
             ObjectNode problem = e.response();
             throw problem == null || problem.path("blockers").isEmpty()
@@ -137,7 +147,8 @@ final class RebuildCommand extends ClientCommand {
         printLine("rebuild of " + server + " " + state + ": " + ClusterText.copy(plan));
         // with --discard-errant, a warning names them
         if (!discardErrant) {
-            printLine("errant transactions: " + (errant.isEmpty() ? "none" : errant + "; hooks.pre-rebuild saves them first"));
+            printLine("errant transactions: "
+                    + (errant.isEmpty() ? "none" : errant + "; hooks.pre-rebuild saves them first"));
         }
         printWarnings(plan);
     }
@@ -156,7 +167,8 @@ final class RebuildCommand extends ClientCommand {
                     rebuild = polled.get();
                     lastContact = System.nanoTime();
                     report(rebuild, progress);
-                } else if (System.nanoTime() - lastContact < timeoutOr(CONTACT_TIMEOUT).toNanos()) {
+                } else if (System.nanoTime() - lastContact
+                        < timeoutOr(CONTACT_TIMEOUT).toNanos()) {
                     api = api(); // a client stays with its node
                 } else {
                     throw unknown("no node with a quorum responds, and it may still be running");
@@ -183,13 +195,15 @@ final class RebuildCommand extends ClientCommand {
             }
             throw unknown(e.message());
         }
-        return Optional.of(found.orElseThrow(() -> unknown("it has ended, and a later change has replaced its record")));
+        return Optional.of(
+                found.orElseThrow(() -> unknown("it has ended, and a later change has replaced its record")));
     }
 
     private static Optional<JsonNode> find(JsonNode cluster, JsonNode begun) {
         return cluster.path("rebuilds")
                 .valueStream()
-                .filter(each -> each.path("server").equals(begun.path("server")) && each.path("id").equals(begun.path("id")))
+                .filter(each -> each.path("server").equals(begun.path("server"))
+                        && each.path("id").equals(begun.path("id")))
                 .findFirst();
     }
 
@@ -205,13 +219,15 @@ final class RebuildCommand extends ClientCommand {
 
     private String failure(JsonNode rebuild) {
         JsonNode timeline = rebuild.path("timeline");
-        return "rebuild of " + server + " did not complete: " + timeline.path(timeline.size() - 1).path("text").asText()
-                + "; " + ClusterText.aftermath(alias, rebuild);
+        return "rebuild of " + server + " did not complete: "
+                + timeline.path(timeline.size() - 1).path("text").asText() + "; "
+                + ClusterText.aftermath(alias, rebuild);
     }
 
     private CliException unknown(String cause) {
         return new CliException(
                 ExitCodes.UNKNOWN,
-                "the outcome of the rebuild of " + server + " is unknown: " + cause + "; see heliograph cluster show " + alias);
+                "the outcome of the rebuild of " + server + " is unknown: " + cause + "; see heliograph cluster show "
+                        + alias);
     }
 }

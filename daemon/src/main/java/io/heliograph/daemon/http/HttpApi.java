@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http;
 
-import io.heliograph.daemon.http.v1.RebuildApi;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.delivery.StoreEpochs;
@@ -31,6 +30,7 @@ import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
 import io.heliograph.daemon.http.v1.PublishCheck;
+import io.heliograph.daemon.http.v1.RebuildApi;
 import io.heliograph.daemon.http.v1.RejoinApi;
 import io.heliograph.daemon.http.v1.ReloadApi;
 import io.heliograph.daemon.http.v1.ReparentApi;

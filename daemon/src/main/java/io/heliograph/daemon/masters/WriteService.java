@@ -1,6 +1,5 @@
 package io.heliograph.daemon.masters;
 
-import io.heliograph.command.Rebuild;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AddCluster;
@@ -20,6 +19,7 @@ import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
+import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.daemon.masters.MasterAddresses.Purpose;
@@ -470,7 +470,10 @@ public final class WriteService {
 
     /** Commits {@link Command.BeginRebuild}, which is rejected unless the cluster still has the master that was checked. */
     public WriteOutcome beginRebuild(RegisteredCluster checked, HostPort server, Rebuild.Plan plan, String by) {
-        return append(new Command.BeginRebuild(checked.alias(), server, checked.master().address(), plan, clock.millis()), by);
+        return append(
+                new Command.BeginRebuild(
+                        checked.alias(), server, checked.master().address(), plan, clock.millis()),
+                by);
     }
 
     /** Returns the command that ends the rebuild of a server. */

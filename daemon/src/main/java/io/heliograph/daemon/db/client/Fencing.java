@@ -226,7 +226,7 @@ final class Fencing {
     }
 
     /**
-     * Kills all client connections. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
+     * Kills all client connections, except those that replicate or clone. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
      * group.
      * @return false if the time ran out first
      * @throws ServerError if it may not kill a client, after it has killed the others
@@ -238,7 +238,7 @@ final class Fencing {
         do {
             clients = ServerSession.ids(via.run(
                     "select id from information_schema.processlist where id <> connection_id()"
-                            + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'Daemon', 'Killed')"
+                            + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Daemon', 'Killed')"
                             + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
                             // includes a no-op transaction of this node that timed out
                             + " or " + IS_COMMITTING + ")"

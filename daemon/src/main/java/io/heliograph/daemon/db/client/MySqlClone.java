@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * is gone, and keeps the lock until it ends.
  *
  * <p><b>Settings:</b> a clone needs {@code super_read_only} off. For as long as that may be so, {@code clone_valid_donor_list} is set, so that any leader
- * can undo the changes. Only {@code super_read_only = ON} is persisted, and stays so: the events that come with a master's data must not run.
+ * can undo the changes. Only {@code super_read_only = ON} is persisted, and stays so: the events that come with a master's data must not run. A
+ * server with {@code --no-defaults} or {@code persisted_globals_load = OFF} ignores that, and needs the setting among its options.
  *
  * <p><b>Threads:</b> {@link #run} blocks, possibly for hours; any thread may call {@link #close}.
  */

@@ -109,7 +109,8 @@ public final class RebuildText {
     // ---- warnings
 
     public static String addedWritable(String alias, HostPort server) {
-        return server + " is writable, which blocks automatic failover; fill it now with " + Commands.rebuild(alias, server);
+        return server + " is writable, which blocks automatic failover; fill it now with "
+                + Commands.rebuild(alias, server);
     }
 
     public static String masterIsDonor(HostPort master) {

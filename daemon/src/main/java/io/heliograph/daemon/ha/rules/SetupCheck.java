@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.SemiSync;
@@ -8,6 +7,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -48,7 +48,9 @@ public final class SetupCheck {
         this.source = status(master);
         for (HostPort server : view.reachable()) {
             ServerStatus status = status(server);
-            if (status.isWritable() && !isAccepted(cluster, next, server) && awaitsRejoin(cluster, next, view.get(server))) {
+            if (status.isWritable()
+                    && !isAccepted(cluster, next, server)
+                    && awaitsRejoin(cluster, next, view.get(server))) {
                 warnings.add(RebuildText.addedWritable(cluster.alias(), server));
             }
             // while any replica is connected, the master does not count as dead

@@ -1,18 +1,13 @@
 package io.heliograph.daemon.ha.runtime;
 
-import io.heliograph.daemon.ha.explain.ConditionText;
-import io.heliograph.daemon.db.client.ServerRequest;
-import io.heliograph.daemon.db.CopyFacts;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.ha.rules.RebuildCheck;
-import io.heliograph.daemon.ha.model.Hook;
-import java.util.Set;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -20,13 +15,17 @@ import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerError;
+import io.heliograph.daemon.db.client.ServerRequest;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.RebuildCheck;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.rules.SetupCheck;
@@ -43,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -203,10 +203,13 @@ public final class ReparentPlanner {
     }
 
     /** As {@link #read}, for {@code heliograph rebuild}. A failed query becomes a blocker. */
-    public Optional<RebuildCheck> checkRebuild(RegisteredCluster cluster, HostPort server, RebuildCheck.Options options) {
+    public Optional<RebuildCheck> checkRebuild(
+            RegisteredCluster cluster, HostPort server, RebuildCheck.Options options) {
         return withServers(cluster, servers -> {
             Map<HostPort, Outcome<CopyFacts>> facts = new LinkedHashMap<>();
-            servers.statuses().keySet().forEach(each -> facts.put(each, ServerRequest.outcomeOf(servers.get(each)::copyFacts)));
+            servers.statuses()
+                    .keySet()
+                    .forEach(each -> facts.put(each, ServerRequest.outcomeOf(servers.get(each)::copyFacts)));
             RebuildCheck.Site site = new RebuildCheck.Site(
                     state.get(),
                     hooks,
@@ -353,7 +356,9 @@ public final class ReparentPlanner {
                 }
             } else if (!candidate.isEligible()
                     && !(isForced && candidate.isIgnorable())
-                    && !(SetupCheck.awaitsRejoin(cluster, next, view.get(address)) && (!status.isWritable() || servers.get(address).copyFacts().isEmpty()))) {
+                    && !(SetupCheck.awaitsRejoin(cluster, next, view.get(address))
+                            && (!status.isWritable()
+                                    || servers.get(address).copyFacts().isEmpty()))) {
                 problems.add(Blocker.about(
                         candidate.blockers().get(0).kind(),
                         address,

@@ -1,7 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import java.util.stream.Collectors;
-import java.time.Duration;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
@@ -22,11 +20,13 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code POST /v1/clusters/{alias}/abort}: ends a switchover, failover or rebuild, and reports the state in which that leaves the servers. */
@@ -54,7 +54,9 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, named);
         HostPort recipient = named == null && expected == null ? impliedRecipient(node.cluster(alias)) : named;
-        Command command = recipient == null ? service.abortCommand(alias, expected) : service.abortRebuildCommand(alias, recipient);
+        Command command = recipient == null
+                ? service.abortCommand(alias, expected)
+                : service.abortRebuildCommand(alias, recipient);
         if (DryRuns.isRequested(request, body)) {
             return dryRuns.ofCluster(alias, command);
         }
@@ -66,7 +68,10 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
         }
         RegisteredCluster after = node.cluster(alias);
         if (recipient != null) {
-            ObjectNode json = Json.object().put("alias", alias).put("aborted", committed.changed()).put("server", recipient.toString());
+            ObjectNode json = Json.object()
+                    .put("alias", alias)
+                    .put("aborted", committed.changed())
+                    .put("server", recipient.toString());
             ClusterJson.rebuild(after, recipient).ifPresent(rebuild -> json.set("rebuild", rebuild));
             return ApiResponse.ok(json);
         }
@@ -110,7 +115,9 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
         throw HttpProblem.conflict("nothing was aborted: "
                 + (hasJustEnded ? "the switchover or failover has already ended" : "several rebuilds are running")
                 + "; to end a rebuild, run "
-                + rebuilding.stream().map(server -> Commands.abortRebuild(cluster.alias(), server)).collect(Collectors.joining(" or ")));
+                + rebuilding.stream()
+                        .map(server -> Commands.abortRebuild(cluster.alias(), server))
+                        .collect(Collectors.joining(" or ")));
     }
 
     private static @Nullable Expected expected(ObjectNode body) {

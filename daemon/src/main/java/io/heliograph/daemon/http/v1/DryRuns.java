@@ -1,10 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.command.RoleState;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition.Severity;

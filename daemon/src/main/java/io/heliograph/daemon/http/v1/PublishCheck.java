@@ -1,9 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -108,8 +108,8 @@ public final class PublishCheck {
                             + ", and was published without a probe; if it is mistyped, publish the right one"));
         }
         if (cluster.roles().isOutOfService(server)) {
-            throw HttpProblem.conflict(master + " cannot be published: it " + RebuildText.outOfService(cluster.roles(), server)
-                    + "; see heliograph cluster show " + alias);
+            throw HttpProblem.conflict(master + " cannot be published: it "
+                    + RebuildText.outOfService(cluster.roles(), server) + "; see heliograph cluster show " + alias);
         }
         if (cluster.roles().has(server, RoleState.Flag.REPLACED)) {
             throw HttpProblem.conflict(

@@ -1,22 +1,22 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.masters.WriteOutcome;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.daemon.ha.rules.RebuildCheck;
-import io.heliograph.net.HostPort;
-import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.daemon.http.write.WriteHandler;
-import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.write.LocalNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,8 +54,9 @@ public record RebuildApi(LocalNode node, Topology topology, WriteService service
         RegisteredCluster cluster = node.cluster(alias);
         RebuildCheck check = topology.planner()
                 .checkRebuild(cluster, server, options)
-                .orElseThrow(() -> HttpProblem.conflict(
-                        "rebuild supports only MySQL and MariaDB, and needs topology.mysql and topology.replication on every node"));
+                .orElseThrow(
+                        () -> HttpProblem.conflict(
+                                "rebuild supports only MySQL and MariaDB, and needs topology.mysql and topology.replication on every node"));
         List<Blocker> blockers = check.blockers();
         ObjectNode json = Json.object()
                 .put("alias", alias)
@@ -78,7 +79,8 @@ public record RebuildApi(LocalNode node, Topology topology, WriteService service
         }
         WriteOutcome outcome = writes.commit(
                 request,
-                () -> service.beginRebuild(cluster, server, plan, request.caller().nameInHistory()));
+                () -> service.beginRebuild(
+                        cluster, server, plan, request.caller().nameInHistory()));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return writes.render(outcome);
         }

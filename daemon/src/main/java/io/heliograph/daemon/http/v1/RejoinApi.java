@@ -53,7 +53,8 @@ public record RejoinApi(LocalNode node, Topology topology, WriteService service,
                 .put("server", server.toString())
                 .put("master", master.toString());
         boolean isAttached = master.equals(view.get(server).source());
-        if (isAttached && !cluster.roles().isOutOfService(server)
+        if (isAttached
+                && !cluster.roles().isOutOfService(server)
                 && view.get(server).receiving()
                 && view.get(server).server().isReplicating()) {
             return ApiResponse.ok(json.put("outcome", "unchanged"));

@@ -235,7 +235,8 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
                 ? candidates.get(server).map(Candidate::condition).orElse(Condition.NONE)
                 : Condition.ERRANT_TRANSACTIONS;
         if (cluster.roles().isOutOfService(server) && !probe.writable()) {
-            return new Verdict(Severity.WARNING, cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete");
+            return new Verdict(
+                    Severity.WARNING, cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete");
         } else if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
             return new Verdict(null, probe.isReachable() ? "in maintenance" : "in maintenance, unreachable");
         } else if (probe.isAlias()) {

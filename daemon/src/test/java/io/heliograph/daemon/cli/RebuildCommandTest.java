@@ -56,7 +56,8 @@ class RebuildCommandTest {
         assertThat(run.exitCode()).isZero();
         assertThat(run.out() + run.err()).contains("db3:3306", "hook", "0-1:7", "it restarts");
         assertThat(node.requests).hasSize(2);
-        assertThat(node.requests.get(1)).endsWith("\"donor\":\"db3:3306\",\"method\":\"hook\",\"expectedErrant\":\"0-1:7\"}");
+        assertThat(node.requests.get(1))
+                .endsWith("\"donor\":\"db3:3306\",\"method\":\"hook\",\"expectedErrant\":\"0-1:7\"}");
     }
 
     @Test
@@ -74,7 +75,9 @@ class RebuildCommandTest {
         Run run = follow();
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("1 MiB of 4 MiB, 25 %", "heliograph rebuild orders db1:3306").doesNotContain("an earlier attempt");
+        assertThat(run.err())
+                .contains("1 MiB of 4 MiB, 25 %", "heliograph rebuild orders db1:3306")
+                .doesNotContain("an earlier attempt");
     }
 
     @Test
@@ -89,7 +92,9 @@ class RebuildCommandTest {
     void when_the_node_has_no_quorum_then_the_command_follows_another_one() throws IOException {
         node.respondAt(ORDERS, cluster(false, 5, "copying"));
         try (FakeServer other = new FakeServer().respondAt(ORDERS, cluster(true, 5, "completed"))) {
-            assertThat(Run.atUrl(node.url() + "," + other.url(), "rebuild", "orders", "db1:3306", "--yes").exitCode()).isZero();
+            assertThat(Run.atUrl(node.url() + "," + other.url(), "rebuild", "orders", "db1:3306", "--yes")
+                            .exitCode())
+                    .isZero();
         }
     }
 
@@ -97,6 +102,8 @@ class RebuildCommandTest {
     void when_no_node_has_a_quorum_until_the_timeout_then_the_outcome_is_unknown() {
         node.respondAt(ORDERS, cluster(false, 5, "copying"));
 
-        assertThat(Run.at(node, "rebuild", "orders", "db1:3306", "--yes", "--timeout", "1s").exitCode()).isEqualTo(4);
+        assertThat(Run.at(node, "rebuild", "orders", "db1:3306", "--yes", "--timeout", "1s")
+                        .exitCode())
+                .isEqualTo(4);
     }
 }

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -101,7 +102,8 @@ class CloneRebuildIT {
                     "start replica",
                     "set global super_read_only = 1");
         }
-        master.run("create table numbers (i int)");
+        // the size makes a throttled clone last for minutes
+        master.run("create table numbers (i int) autoextend_size = 192M");
     }
 
     private Map<String, Object> login(String user, String role) throws IOException {
@@ -161,7 +163,11 @@ class CloneRebuildIT {
     }
 
     private void reparent(String kind, MySqlServer candidate) throws SQLException {
-        post(kind, Map.of("candidate", candidate.address()));
+        post(
+                kind,
+                kind.equals("switchover")
+                        ? Map.of("candidate", candidate.address(), "ignore", List.of("undeliverable"))
+                        : Map.of());
         soon().until(
                         () -> topology().path("lastOperation"),
                         last -> last.path("phase").asText().equals("done"));

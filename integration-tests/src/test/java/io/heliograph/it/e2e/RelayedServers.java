@@ -81,7 +81,9 @@ final class RelayedServers implements AutoCloseable {
             run(
                     number,
                     change.formatted(
-                            Integer.parseInt(address(1).split(":")[1]), server(1).user(), server(1).password()),
+                            Integer.parseInt(address(1).split(":")[1]),
+                            server(1).user(),
+                            server(1).password()),
                     "start replica");
         }
         run(1, "set global read_only = 0");
@@ -153,7 +155,9 @@ final class RelayedServers implements AutoCloseable {
     }
 
     String address(int number) {
-        return bypassesRelays ? server(number).address() : "127.0.0.1:" + network(number).port();
+        return bypassesRelays
+                ? server(number).address()
+                : "127.0.0.1:" + network(number).port();
     }
 
     List<String> addresses() {
@@ -240,7 +244,8 @@ final class RelayedServers implements AutoCloseable {
     /** For a server whose databases a clone has dropped. */
     void runWithoutDatabase(int number, String sql) throws SQLException {
         Server server = server(number);
-        try (Connection connection = DriverManager.getConnection(server.url().replaceFirst("/\\w+(?=\\?|$)", "/"), server.user(), server.password());
+        try (Connection connection = DriverManager.getConnection(
+                        server.url().replaceFirst("/\\w+(?=\\?|$)", "/"), server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }

@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,8 +67,8 @@ abstract class CloneContract {
     @BeforeEach
     void start() throws SQLException {
         List<MySqlServer> servers = Concurrently.start(IntStream.of(1, 2)
-                .<Supplier<MySqlServer>>mapToObj(
-                        id -> () -> MySqlServer.start(release, "--server-id=" + id, "--plugin-load-add=mysql_clone.so"))
+                .<Supplier<MySqlServer>>mapToObj(id -> () -> MySqlServer.start(
+                        release, MySqlServer.LOAD_PERSISTED, "--server-id=" + id, "--plugin-load-add=mysql_clone.so"))
                 .toList());
         donor = servers.get(0);
         recipient = servers.get(1);
@@ -75,7 +76,8 @@ abstract class CloneContract {
             each.run(
                     release.resetBinaryLogs(),
                     "set sql_log_bin = 0",
-                    "create user admin identified by 'secret', repl identified by 'it''s\\\\secret' require ssl",
+                    "create user admin identified by 'secret'",
+                    "create user repl identified by 'it''s\\\\secret' require ssl",
                     "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process, reload,"
                             + " system_user, show databases, clone_admin on *.* to admin",
                     "grant select (user, host, repl_slave_priv) on mysql.user to admin",

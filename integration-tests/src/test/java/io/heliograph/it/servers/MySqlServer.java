@@ -49,6 +49,9 @@ public final class MySqlServer extends RealServer {
         }
     }
 
+    /** An option for an installed MySQL 8. Other servers run with {@code --no-defaults}, which also ignores {@code SET PERSIST}. */
+    public static final String LOAD_PERSISTED = "--defaults-file=/dev/null";
+
     private static final List<String> SMALL = List.of("--innodb-redo-log-capacity=8M", "--innodb-buffer-pool-size=16M");
 
     private final ServerHost host;
@@ -135,6 +138,15 @@ public final class MySqlServer extends RealServer {
                 "--socket=" + directory.path().resolve("s"),
                 "--pid-file=" + directory.path().resolve("pid")));
         command.addAll(options);
+        if (command.remove(LOAD_PERSISTED)) {
+            // bypasses the script of install-servers.sh; the option must be the first
+            command.set(
+                    0,
+                    Path.of(binary(release))
+                            .resolveSibling("../mysql-" + release.series() + "/bin/mysqld")
+                            .toString());
+            command.add(1, LOAD_PERSISTED);
+        }
         command.addAll(0, commandPrefix);
         return new ProcessHost(directory, command);
     }

@@ -214,6 +214,8 @@ class OpenApiTest {
                             .asText())
                     .isEqualTo("invalid-candidate");
             call(node, "POST", orders + "/rejoin", "{'server':'" + three.address() + "'}", 200);
+            call(node, "POST", orders + "/rebuild", "{'server':'" + one.address() + "'}", 409);
+            call(node, "POST", orders + "/rebuild", "{'server':'" + one.address() + "','dryRun':true}", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
             call(node, "POST", "/v1/failover-limit/release", "", 200);

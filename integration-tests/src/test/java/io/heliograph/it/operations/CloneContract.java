@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -221,10 +222,13 @@ abstract class CloneContract {
     /** Returns once the data is dropped, and adds the clone's id. */
     private CompletableFuture<CopyResult> startSlowly(MySqlClone clone, List<String> ids) {
         onRecipient("set global clone_max_data_bandwidth = 2");
+        AtomicInteger checks = new AtomicInteger();
         ServerStatus seen = read();
         CompletableFuture<CopyResult> result = CompletableFuture.supplyAsync(
-                () -> clone.run(seen.run(), seen.allTransactions(), () -> true),
+                () -> clone.run(seen.run(), seen.allTransactions(), () -> checks.incrementAndGet() > 0),
                 task -> new Thread(task, "clone").start());
+        // between its two checks, a clone disconnects the clients, including any that is still logging in
+        soon().until(() -> checks.get() == 2 || result.isDone());
         LastClone running = soon().until(
                         () -> facts(recipient).lastClone(),
                         last -> result.isDone() || (last.state() == LastClone.State.RUNNING && last.bytes() > 0));

@@ -1,5 +1,6 @@
 package io.heliograph.command;
 
+import io.heliograph.command.Reparent.Wait;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Locale;
@@ -21,7 +22,7 @@ public record Rebuild(
         Phase phase,
         @Nullable Erasure erasure,
         Progress progress,
-        Reparent.@Nullable Wait waitingFor,
+        @Nullable Wait waitingFor,
         List<Step> timeline) {
 
     /** In order. Each value has a fixed number in the log. */
@@ -149,7 +150,7 @@ public record Rebuild(
         return new Rebuild(id, plan, phase, erasure, next, waitingFor, timeline);
     }
 
-    public Rebuild withWait(Reparent.@Nullable Wait wait) {
+    public Rebuild withWait(@Nullable Wait wait) {
         return new Rebuild(id, plan, phase, erasure, progress, wait, timeline);
     }
 

@@ -3,20 +3,19 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.awaitility.core.ConditionTimeoutException;
-import io.heliograph.it.servers.RebuildHooks;
-import io.heliograph.testing.Patience;
-import io.heliograph.it.daemon.CliResult;
-import io.heliograph.it.daemon.Distribution;
-import io.heliograph.it.servers.TestDirectory;
-import io.heliograph.it.servers.ProcessHost;
-import io.heliograph.it.daemon.HeliographNode;
-import io.heliograph.it.daemon.HeliographGroup;
-import io.heliograph.it.servers.MariaDbServer;
-import io.heliograph.it.servers.MariaDbReplicas;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.e2e.RelayedServers.Product;
+import io.heliograph.it.servers.MariaDbReplicas;
+import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.ProcessHost;
+import io.heliograph.it.servers.RebuildHooks;
+import io.heliograph.it.servers.TestDirectory;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +28,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +67,8 @@ class RebuildIT {
 
     @ParameterizedTest
     @EnumSource(Product.class)
-    void when_an_old_master_has_diverged_then_it_is_rebuilt_despite_an_abort_a_new_leader_and_a_failover(Product product) throws Exception {
+    void when_an_old_master_has_diverged_then_it_is_rebuilt_despite_an_abort_a_new_leader_and_a_failover(
+            Product product) throws Exception {
         start(product, 3);
         failOverWithAnUnacknowledgedRow();
         int master = master();
@@ -84,7 +85,9 @@ class RebuildIT {
         servers.run(master, "insert into notes values (100, 'during the copy')");
         awaitReadiness();
         eventually("a copy under the new leader", () -> {
-            assertThat(rebuildOf(1).path("timeline").findValuesAsText("type")).filteredOn("copying"::equals).hasSize(isMySql ? 2 : 3);
+            assertThat(rebuildOf(1).path("timeline").findValuesAsText("type"))
+                    .filteredOn("copying"::equals)
+                    .hasSize(isMySql ? 2 : 3);
             assertThat(rebuildOf(1).path("bytes").asLong()).isPositive();
         });
         servers.kill(master);
@@ -94,7 +97,8 @@ class RebuildIT {
         holdCopy(1, false);
 
         awaitCompletion(repair, 1);
-        assertThat(servers.query(1, "select group_concat(id) from notes where id >= 99")).isEqualTo("100");
+        assertThat(servers.query(1, "select group_concat(id) from notes where id >= 99"))
+                .isEqualTo("100");
     }
 
     @ParameterizedTest
@@ -135,7 +139,9 @@ class RebuildIT {
         page.complete("Erase and rebuild", "bad disk", "has begun");
         page.awaitText("[data-rebuild]", "copying " + address(1), "MiB of");
         page.inspect("cluster-rebuilding");
-        assertThat(group.nodes()).anyMatch(node -> node.log().lines().anyMatch(line -> line.contains("/rebuild by") && line.contains("reason: bad disk")));
+        assertThat(group.nodes()).anyMatch(node -> node.log()
+                .lines()
+                .anyMatch(line -> line.contains("/rebuild by") && line.contains("reason: bad disk")));
 
         page.press("Abort…");
         page.awaitText("#plan", "would stay incomplete");
@@ -144,7 +150,8 @@ class RebuildIT {
         holdCopy(3, false);
         page.press(card, "Rebuild…");
         page.complete("Erase and rebuild", "again", "has begun");
-        eventually("the end", () -> assertThat(page.text("[data-rebuild] summary")).endsWith("completed"));
+        eventually(
+                "the end", () -> assertThat(page.text("[data-rebuild] summary")).endsWith("completed"));
     }
 
     // ---- steps
@@ -154,7 +161,10 @@ class RebuildIT {
         isMySql = product == Product.MYSQL_8_4;
         servers = closedLater(new RelayedServers(product));
         servers.bypassesRelays = true; // the backup hook refuses a forwarded port
-        servers.start(count, servers.either("--read-only --init-rpl-role=MASTER", "--plugin-load-add=mysql_clone.so").split(" "));
+        servers.start(
+                count,
+                servers.either("--read-only --init-rpl-role=MASTER", "--plugin-load-add=mysql_clone.so")
+                        .split(" "));
         for (int server = 1; server <= count; server++) {
             prepare(server);
         }
@@ -162,8 +172,14 @@ class RebuildIT {
         for (int row = 1; row <= 16; row++) {
             servers.run(1, "insert into notes values (" + row + ", repeat('x', 1 << 20))");
         }
-        group = closedLater(HeliographGroup.builder().nodes("dc1", "dc2", "dc3").topology(RelayedServers.topology()).hooks(hooks(count)).start());
-        group.awaitLeader().put(ORDERS, Map.of("master", address(1), "servers", List.of(address(2), address(3)))).orThrow();
+        group = closedLater(HeliographGroup.builder()
+                .nodes("dc1", "dc2", "dc3")
+                .topology(RelayedServers.topology())
+                .hooks(hooks(count))
+                .start());
+        group.awaitLeader()
+                .put(ORDERS, Map.of("master", address(1), "servers", List.of(address(2), address(3))))
+                .orThrow();
         awaitEqualData(2);
         awaitEqualData(3);
         heliograph(0, "cluster configure orders --auto-failover --cooldown 0s");
@@ -193,10 +209,13 @@ class RebuildIT {
 
     private Map<String, Object> hooks(int count) throws IOException, SQLException {
         if (isMySql) {
-            return Map.of("pre-rebuild", closedLater(RebuildHooks.forMySql()).saveErrant().toString());
+            return Map.of(
+                    "pre-rebuild",
+                    closedLater(RebuildHooks.forMySql()).saveErrant().toString());
         }
-        RebuildHooks hooks = closedLater(RebuildHooks.forMariaDb(
-                IntStream.rangeClosed(1, count).mapToObj(server -> (MariaDbServer) servers.process(server)).toList()));
+        RebuildHooks hooks = closedLater(RebuildHooks.forMariaDb(IntStream.rangeClosed(1, count)
+                .mapToObj(server -> (MariaDbServer) servers.process(server))
+                .toList()));
         // a network that slows down to 32 KiB/s after 2 MiB of a stream
         hooks.configure(
                 hooks.rebuild(),
@@ -210,8 +229,13 @@ class RebuildIT {
                     done
                     cat
                   }
-                }""".formatted(directory));
-        return Map.of("pre-rebuild", hooks.saveErrant().toString(), "rebuild", hooks.rebuild().toString());
+                }"""
+                        .formatted(directory));
+        return Map.of(
+                "pre-rebuild",
+                hooks.saveErrant().toString(),
+                "rebuild",
+                hooks.rebuild().toString());
     }
 
     /** Throttles the copies into a server so that they take many minutes, or ends that. */
@@ -242,7 +266,9 @@ class RebuildIT {
             return true;
         });
         new Thread(insert).start();
-        eventually("a blocked commit", () -> assertThat(servers.query(1, sessions + "state like 'Waiting for semi-sync%'")).isNotEmpty());
+        eventually(
+                "a blocked commit", () -> assertThat(servers.query(1, sessions + "state like 'Waiting for semi-sync%'"))
+                        .isNotEmpty());
         servers.kill(1);
         assertThat(insert).failsWithin(SOON);
         awaitFailoverFrom(1);
@@ -253,15 +279,22 @@ class RebuildIT {
 
     private void expectBlockers(int master, int donor) throws SQLException {
         String rebuild = "rebuild orders " + address(1);
-        assertThat(heliograph(1, "rebuild orders " + address(master) + " --yes")).contains("server-in-use");
-        assertThat(heliograph(1, rebuild + " --dry-run --donor " + address(1) + " --method " + servers.either("clone", "hook")))
+        assertThat(heliograph(1, "rebuild orders " + address(master) + " --yes"))
+                .contains("server-in-use");
+        assertThat(heliograph(
+                        1,
+                        rebuild + " --dry-run --donor " + address(1) + " --method " + servers.either("clone", "hook")))
                 .contains("no-donor", servers.either("missing-plugin", "missing-hook"));
         if (isMySql) {
             runUnlogged(1, "revoke clone_admin on *.* from " + ADMIN);
             assertThat(heliograph(1, rebuild + " --yes")).contains("missing-privileges", "grant clone_admin");
             runUnlogged(1, "grant clone_admin on *.* to " + ADMIN);
         }
-        assertThat(group.awaitLeader().post(ORDERS + "/rebuild", Map.of("server", address(1), "expectedErrant", "")).body().path("detail").asText())
+        assertThat(group.awaitLeader()
+                        .post(ORDERS + "/rebuild", Map.of("server", address(1), "expectedErrant", ""))
+                        .body()
+                        .path("detail")
+                        .asText())
                 .contains("changed since the dry run");
         assertThat(heliograph(0, rebuild + " --dry-run")).contains("donor " + address(donor), "saves them first");
         assertThat(topology().path("rebuilds")).isEmpty();
@@ -291,8 +324,15 @@ class RebuildIT {
     private ProcessHost beginRebuild(int server) {
         ProcessHost command = new ProcessHost(
                 TestDirectory.create("rebuild"),
-                List.of(Distribution.script().toString(), "rebuild", "orders", address(server), "--yes", "-e", endpoints()));
- resources.add(0, command::close);
+                List.of(
+                        Distribution.script().toString(),
+                        "rebuild",
+                        "orders",
+                        address(server),
+                        "--yes",
+                        "-e",
+                        endpoints()));
+        resources.add(0, command::close);
         command.start();
         return command;
     }
@@ -302,7 +342,9 @@ class RebuildIT {
     }
 
     private void awaitOutput(ProcessHost command, String pattern) {
-        eventually(pattern, () -> assertThat(!command.isAlive() || command.output().matches("(?s).*" + pattern + ".*")).isTrue());
+        eventually(
+                pattern, () -> assertThat(!command.isAlive() || command.output().matches("(?s).*" + pattern + ".*"))
+                        .isTrue());
         assertThat(command.output()).containsPattern(pattern);
     }
 
@@ -318,19 +360,27 @@ class RebuildIT {
         System.out.print(command.output());
         eventually("its ACKs", () -> {
             assertThat(topology().at("/monitoring/protected").asBoolean()).isTrue();
-            assertThat(topology().at("/monitoring/semiSyncSet")).extracting(JsonNode::asText).contains(address(server));
-            assertThat(servers.query(server, "select @@rpl_semi_sync_%s_enabled + 0".formatted(servers.either("slave", "replica")))).isEqualTo("1");
+            assertThat(topology().at("/monitoring/semiSyncSet"))
+                    .extracting(JsonNode::asText)
+                    .contains(address(server));
+            assertThat(servers.query(
+                            server,
+                            "select @@rpl_semi_sync_%s_enabled + 0".formatted(servers.either("slave", "replica"))))
+                    .isEqualTo("1");
         });
         awaitEqualData(server);
     }
 
     private void awaitEqualData(int replica) {
         String checksum = "select sum(crc32(concat(id, note))) from notes";
-        eventually("equal data", () -> assertThat(servers.query(replica, checksum)).isEqualTo(servers.query(master(), checksum)));
+        eventually("equal data", () -> assertThat(servers.query(replica, checksum))
+                .isEqualTo(servers.query(master(), checksum)));
     }
 
     private void awaitReadiness() {
-        eventually("readiness", () -> assertThat(topology().at("/readiness/ready").asBoolean()).isTrue());
+        eventually(
+                "readiness",
+                () -> assertThat(topology().at("/readiness/ready").asBoolean()).isTrue());
     }
 
     private void awaitFailoverFrom(int old) {
@@ -368,7 +418,9 @@ class RebuildIT {
     /** The leader first, so that a command loses its node with it. */
     private String endpoints() {
         HeliographNode leader = group.awaitLeader();
-        return Stream.concat(Stream.of(leader), group.others(leader).stream()).map(node -> node.httpUri().toString()).collect(Collectors.joining(","));
+        return Stream.concat(Stream.of(leader), group.others(leader).stream())
+                .map(node -> node.httpUri().toString())
+                .collect(Collectors.joining(","));
     }
 
     private void eventually(String what, ThrowingRunnable assertion) {
@@ -380,11 +432,21 @@ class RebuildIT {
     }
 
     private JsonNode topology() {
-        return group.nodes().stream().filter(HeliographNode::isRunning).findFirst().orElseThrow().get(ORDERS + "/topology").orThrow();
+        return group.nodes().stream()
+                .filter(HeliographNode::isRunning)
+                .findFirst()
+                .orElseThrow()
+                .get(ORDERS + "/topology")
+                .orThrow();
     }
 
     private JsonNode rebuildOf(int server) {
-        return topology().path("rebuilds").valueStream().filter(each -> each.path("server").asText().equals(address(server))).findFirst().orElse(MissingNode.getInstance());
+        return topology()
+                .path("rebuilds")
+                .valueStream()
+                .filter(each -> each.path("server").asText().equals(address(server)))
+                .findFirst()
+                .orElse(MissingNode.getInstance());
     }
 
     private List<String> conditions() {

@@ -2,22 +2,22 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.testing.FreePorts;
-import io.heliograph.daemon.db.client.FakeDatabase;
-import java.util.Map;
-import io.heliograph.daemon.http.Client.Reply;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.FailoverPolicy;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
 import io.heliograph.command.Rebuild;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.http.Client.Reply;
+import io.heliograph.daemon.http.TestNode;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.http.TestNode;
-import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +32,10 @@ class RebuildApiTest {
     void start() throws IOException {
         node = TestNode.alone();
         node.state.setMaster("orders", "db1:3306");
-        node.monitor("orders", Monitoring.Kind.MYSQL, IntStream.rangeClosed(1, 4).mapToObj(RebuildApiTest::db).toList());
+        node.monitor(
+                "orders",
+                Monitoring.Kind.MYSQL,
+                IntStream.rangeClosed(1, 4).mapToObj(RebuildApiTest::db).toList());
         begin(2, 1);
     }
 
@@ -50,7 +53,8 @@ class RebuildApiTest {
     }
 
     private void begin(int server, int donor) {
-        node.masters.beginRebuild(cluster(), db(server), new Rebuild.Plan(db(donor), Rebuild.Method.HOOK, false, 0), "");
+        node.masters.beginRebuild(
+                cluster(), db(server), new Rebuild.Plan(db(donor), Rebuild.Method.HOOK, false, 0), "");
     }
 
     private void beginFailover() {
@@ -74,11 +78,18 @@ class RebuildApiTest {
 
     @Test
     void when_one_rebuild_is_running_then_abort_ends_it_but_its_dry_run_does_not() {
-        assertThat(expect(200, "POST", "/abort", "'dryRun':true").at("/effects/0/text").asText()).contains("Nothing has been erased");
+        assertThat(expect(200, "POST", "/abort", "'dryRun':true")
+                        .at("/effects/0/text")
+                        .asText())
+                .contains("Nothing has been erased");
         assertThat(cluster().roles().rebuilding()).containsExactly(db(2));
 
-        assertThat(expect(200, "POST", "/abort", "").at("/rebuild/phase").asText()).isEqualTo("aborted");
-        assertThat(expect(200, "POST", "/abort", "'server':'db2:3306'").path("aborted").asBoolean(true)).isFalse();
+        assertThat(expect(200, "POST", "/abort", "").at("/rebuild/phase").asText())
+                .isEqualTo("aborted");
+        assertThat(expect(200, "POST", "/abort", "'server':'db2:3306'")
+                        .path("aborted")
+                        .asBoolean(true))
+                .isFalse();
     }
 
     @Test
@@ -96,7 +107,8 @@ class RebuildApiTest {
         expect(200, "POST", "/abort", "'expectedId':1,'expectedPhase':'demoting'");
         beginFailover();
 
-        assertThat(expect(200, "POST", "/abort", "").at("/lastOperation/phase").asText()).isEqualTo("done");
+        assertThat(expect(200, "POST", "/abort", "").at("/lastOperation/phase").asText())
+                .isEqualTo("done");
         beginFailover();
         node.commit(new Command.AbortReparent("orders", null, System.currentTimeMillis()));
         assertThat(detail(409, "POST", "/abort", "")).contains("already ended");
@@ -129,18 +141,28 @@ class RebuildApiTest {
             node.state.setMaster("orders", master.address().toString());
             node.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), replica.address()));
             String server = "'server':'" + replica.address() + "'";
-            assertThat(expect(200, "POST", "/rejoin", server).path("outcome").asText()).isEqualTo("unchanged");
+            assertThat(expect(200, "POST", "/rejoin", server).path("outcome").asText())
+                    .isEqualTo("unchanged");
 
-            node.masters.beginRebuild(cluster(), replica.address(), new Rebuild.Plan(master.address(), Rebuild.Method.HOOK, false, 0), "");
+            node.masters.beginRebuild(
+                    cluster(),
+                    replica.address(),
+                    new Rebuild.Plan(master.address(), Rebuild.Method.HOOK, false, 0),
+                    "");
 
-            assertThat(expect(409, "POST", "/rejoin", server).at("/blockers/0/name").asText()).isEqualTo("out-of-service");
+            assertThat(expect(409, "POST", "/rejoin", server)
+                            .at("/blockers/0/name")
+                            .asText())
+                    .isEqualTo("out-of-service");
         }
     }
 
     @Test
     void when_a_request_is_invalid_or_the_node_has_no_login_then_the_cause_is_named() {
-        assertThat(detail(400, "POST", "/rebuild", "'server':'db3:3306','method':'rsync'")).contains("clone or hook");
-        assertThat(detail(409, "POST", "/rebuild", "'server':'db3:3306','donor':'db9:3306'")).contains("db9:3306");
+        assertThat(detail(400, "POST", "/rebuild", "'server':'db3:3306','method':'rsync'"))
+                .contains("clone or hook");
+        assertThat(detail(409, "POST", "/rebuild", "'server':'db3:3306','donor':'db9:3306'"))
+                .contains("db9:3306");
         assertThat(detail(409, "POST", "/rebuild", "'server':'db3:3306'")).contains("topology.mysql");
     }
 

@@ -245,7 +245,7 @@ class ArchitectureTest {
                 .haveNameMatching(".*\\.db\\.(MariaDb|MySql)Flavor"));
         hold(noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.db\\.client\\.MySqlConnection")
+                .haveNameNotMatching(".*\\.(db\\.Flavor|db\\.client\\.MySqlConnection|ha\\.runtime\\.RebuildHooks)")
                 .should()
                 .callMethod(Flavor.class, "product"));
         Pattern productTest = Pattern.compile("\\b(is|of)MariaDb\\b|\"MariaDB\"");

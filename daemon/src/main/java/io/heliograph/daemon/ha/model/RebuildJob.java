@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.model;
 
 import io.heliograph.command.Rebuild;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -11,10 +12,10 @@ import java.util.Objects;
  *
  * @param rebuild as it was in the log when the job started; its phase says which step this is
  * @param term the Raft term of the leader that has started it
- * @param product {@code MySQL} or {@code MariaDB}
+ * @param flavor the master's, because the server may not be running
  * @param errant the transactions to save; empty for a copy
  */
-public record RebuildJob(String alias, HostPort server, Rebuild rebuild, long term, String product, GtidSet errant) {
+public record RebuildJob(String alias, HostPort server, Rebuild rebuild, long term, Flavor flavor, GtidSet errant) {
 
     public boolean isCopy() {
         return rebuild.phase() == Rebuild.Phase.COPYING;

@@ -8,6 +8,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyFacts.LastClone;
 import io.heliograph.daemon.db.CopyResult;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -529,11 +530,11 @@ final class Rebuilding {
     // ---- actions
 
     private List<Action> start(GtidSet errant) {
-        String product = view.get(master).server().flavor().product();
+        Flavor flavor = view.get(master).server().flavor();
         return work().jobCount >= MAX_JOBS
                 ? fail(RebuildText.KEEPS_CHANGING)
                 : List.of(new Action.StartRebuildJob(
-                        new RebuildJob(cluster.alias(), server, rebuild(), leader.term(), product, errant)));
+                        new RebuildJob(cluster.alias(), server, rebuild(), leader.term(), flavor, errant)));
     }
 
     /** Runs an operation, and shows a wait if it keeps failing. */

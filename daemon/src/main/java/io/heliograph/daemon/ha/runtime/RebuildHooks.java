@@ -108,7 +108,7 @@ final class RebuildHooks implements AutoCloseable {
         environment.put("HELIOGRAPH_HOOK", hook.text());
         environment.put("HELIOGRAPH_CLUSTER", job.alias());
         environment.put("HELIOGRAPH_ATTEMPT", Long.toString(job.rebuild().id()));
-        environment.put("HELIOGRAPH_PRODUCT", job.product());
+        environment.put("HELIOGRAPH_PRODUCT", job.flavor().product());
         HookProcesses.putServer(environment, "HELIOGRAPH_SERVER", job.server());
         HookProcesses.putServer(
                 environment, "HELIOGRAPH_DONOR", job.rebuild().plan().donor());

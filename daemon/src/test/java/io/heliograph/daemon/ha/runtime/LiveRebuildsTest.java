@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.db.CopyResult;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.RebuildJob;
@@ -42,7 +43,7 @@ class LiveRebuildsTest {
                     null,
                     List.of()),
             1,
-            "MariaDB",
+            Flavor.of("10.11.0-MariaDB"),
             GtidSet.parse("0-1:8-9"));
 
     @TempDir

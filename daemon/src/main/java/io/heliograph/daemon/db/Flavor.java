@@ -218,6 +218,12 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** What a probe needs for {@link #showReplicaStatus}. */
     public abstract String probePrivilege();
 
+    /** The privileges to set {@code max_connections} and {@code init_connect}, and to skip the latter. The admin user needs them anyway. */
+    public abstract List<String> connectionLimitPrivileges();
+
+    /** The table of the global status variables, which every user may read. */
+    public abstract String globalStatusTable();
+
     /** Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the {@link #accountsPrivilege}. */
     public abstract List<String> accountsVersionQueries();
 

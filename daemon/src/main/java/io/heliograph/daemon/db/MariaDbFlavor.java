@@ -187,6 +187,16 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public List<String> connectionLimitPrivileges() {
+        return List.of("CONNECTION ADMIN");
+    }
+
+    @Override
+    public String globalStatusTable() {
+        return "information_schema.global_status";
+    }
+
+    @Override
     public String probePrivilege() {
         return "slave monitor";
     }

@@ -188,6 +188,16 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public List<String> connectionLimitPrivileges() {
+        return List.of("CONNECTION_ADMIN", "SYSTEM_VARIABLES_ADMIN");
+    }
+
+    @Override
+    public String globalStatusTable() {
+        return "performance_schema.global_status";
+    }
+
+    @Override
     public String probePrivilege() {
         return "replication client";
     }

@@ -36,6 +36,12 @@ public sealed interface Operation<T> {
     /** Starts the receiver thread only. Its semi-sync setting stays as it is. */
     record StartReceiver() implements Operation<Boolean> {}
 
+    /**
+     * Makes room on a full source for the receiver's next attempt to connect. Fails unless that succeeds within 1.5 seconds. Changes nothing
+     * on the replica.
+     */
+    record AdmitReceiver(HostPort source) implements Operation<Boolean> {}
+
     record StartApplier() implements Operation<Boolean> {}
 
     /** Kills the connection that any leader has opened for a clone into this server, and succeeds once that connection has ended. */

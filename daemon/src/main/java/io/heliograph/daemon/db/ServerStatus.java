@@ -79,6 +79,13 @@ public record ServerStatus(
     /** The key in {@link #settings} for a counter that is 0 until this process has written a transaction to its binary log. */
     public static final String BINLOG_WRITES = "binlog_writes";
 
+    /** The keys in {@link #settings} for the limit and the number of connections. */
+    public static final String MAX_CONNECTIONS = "max_connections";
+
+    public static final String THREADS_CONNECTED = "threads_connected";
+
+    private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
+
     /**
      * Clients whose writes hang on a reachable server.
      *
@@ -141,6 +148,11 @@ public record ServerStatus(
 
         public static Source of(String id, String host, int port, boolean isReceiving) {
             return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "");
+        }
+
+        /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
+        public boolean awaitsFreeConnection() {
+            return isStarted && !isReceiving && error.contains("Too many connections");
         }
 
         /**
@@ -570,6 +582,22 @@ public record ServerStatus(
     public long clockMillis() {
         String millis = settings.getOrDefault(CLOCK, "");
         return millis.matches("\\d{1,18}") ? Long.parseLong(millis) : 0;
+    }
+
+    /** {@code max_connections}; 0 for PostgreSQL, and in a status that another node has probed. */
+    public int maxConnections() {
+        return count(MAX_CONNECTIONS);
+    }
+
+    /** Whether at least this share of {@link #maxConnections} is in use; false if that is unknown. */
+    public boolean usesConnections(int percent) {
+        int limit = maxConnections();
+        return limit > 0 && 100L * count(THREADS_CONNECTED) >= (long) percent * limit;
+    }
+
+    private int count(String setting) {
+        String text = settings.getOrDefault(setting, "");
+        return COUNT.matcher(text).matches() ? Integer.parseInt(text) : 0;
     }
 
     /** The dialect and behaviour of a MySQL or MariaDB server. Only the node that has probed it knows its version. */

@@ -119,9 +119,17 @@ final class AdminSession implements AutoCloseable {
 
     /** Opens another connection, which the caller must close. */
     ServerSession connect() throws ServerError, IOException {
-        ServerSession open = ServerSession.awaitLogin(probe.openSession(address, true));
+        Headroom headroom = probe.headroom(address);
+        ServerSession open =
+                headroom == null ? ServerSession.awaitLogin(probe.openSession(address, true)) : headroom.connect();
         open.post(SESSION_SETTINGS);
         return open;
+    }
+
+    /** Runs a request while a full source has room for this user. A source that is not monitored gets no room. */
+    <T> T admitTo(HostPort source, String user, ServerRequest<T> login) throws ServerError, IOException {
+        Headroom headroom = probe.headroom(source);
+        return headroom == null ? login.send() : headroom.admit(user, login);
     }
 
     private void lock(ServerSession open) throws ServerError, IOException {

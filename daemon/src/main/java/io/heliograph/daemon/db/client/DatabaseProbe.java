@@ -16,6 +16,7 @@ import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -94,8 +96,12 @@ public final class DatabaseProbe implements AutoCloseable {
     private record Opened(CompletableFuture<SqlConnection> connection, long nanos) {
 
         boolean isUsable(Duration maxAge) {
-            return System.nanoTime() - nanos < maxAge.toNanos()
-                    && !connection.isCompletedExceptionally()
+            return System.nanoTime() - nanos < maxAge.toNanos() && isOpen();
+        }
+
+        /** Also true during the login. */
+        boolean isOpen() {
+            return !connection.isCompletedExceptionally()
                     && (!connection.isDone() || connection.join().isOpen());
         }
 
@@ -113,6 +119,8 @@ public final class DatabaseProbe implements AutoCloseable {
     private final NameLookup aliasLookups = new NameLookup(InetAddress::getAllByName);
     private final Map<HostPort, Opened> connections = new ConcurrentHashMap<>();
 
+    private final Map<HostPort, Headroom> headrooms = new ConcurrentHashMap<>();
+    private volatile BiConsumer<HostPort, ServerRequest<Boolean>> maintenanceDue = (server, request) -> {};
     private volatile Consumer<HostPort> connectionLost = server -> {};
 
     /** A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was last checked. */
@@ -184,26 +192,85 @@ public final class DatabaseProbe implements AutoCloseable {
      *     CancellationException} if this node could not probe it; with any other exception if it is unreachable
      */
     public CompletableFuture<ServerStatus> probe(HostPort server, Duration maxAge) {
-        Opened opened = connections.compute(server, (unused, known) -> {
-            if (known != null && known.isUsable(maxAge)) {
-                return known;
-            }
-            if (known != null) {
-                known.close();
-            }
-            Opened next = new Opened(connect(server, logins), System.nanoTime());
-            next.connection().thenCompose(connection -> connection.lost).thenRun(() -> connectionLost.accept(server));
-            return next;
-        });
+        Opened opened = open(server, maxAge);
         CompletableFuture<ServerStatus> response = opened.connection()
                 .thenCompose(connection ->
                         status(connection, maxAge).thenCompose(status -> addBlockedWrites(server, connection, status)));
         return withTimeout(response).whenComplete((status, failure) -> {
+            if (failure == null ? status.maxConnections() > 0 : isTooManyConnections(failure)) {
+                observeConnections(server, status);
+            }
             if (failure != null) {
                 connections.remove(server, opened);
                 opened.close();
             }
         });
+    }
+
+    private Opened open(HostPort server, Duration maxAge) {
+        return connections.compute(server, (unused, known) -> {
+            if (known != null && known.isUsable(maxAge)) {
+                return known;
+            }
+            return new Opened(replace(server, known), System.nanoTime());
+        });
+    }
+
+    /** Keeps the old connection if the server is full: a client would take its place, and the server could no longer be monitored. */
+    private CompletableFuture<SqlConnection> replace(HostPort server, @Nullable Opened old) {
+        CompletableFuture<SqlConnection> next = connect(server, logins);
+        next.thenCompose(connection -> connection.lost).thenRun(() -> connectionLost.accept(server));
+        if (old == null) {
+            return next;
+        }
+        return next.handle((connection, failure) -> {
+                    if (isTooManyConnections(failure) && old.isOpen()) {
+                        return old.connection();
+                    }
+                    old.close();
+                    return next;
+                })
+                .thenCompose(chosen -> chosen);
+    }
+
+    private static boolean isTooManyConnections(@Nullable Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return cause instanceof ServerError error && error.isTooManyConnections();
+    }
+
+    /** @param status null if the server was too full for the probe */
+    private void observeConnections(HostPort server, @Nullable ServerStatus status) {
+        Headroom headroom =
+                headrooms.computeIfAbsent(server, unused -> new Headroom(server, () -> openSession(server, true)));
+        if (!connections.containsKey(server)) {
+            forget(server); // it was forgotten during the probe
+        } else if (headroom.observe(status)) {
+            maintenanceDue.accept(server, () -> headroom.maintain() && (status != null || admitProbe(server, headroom)));
+        }
+    }
+
+    /** Opens the connection for the next probes of a full server. Without them, a replaced master would not be fenced. Blocks. */
+    private boolean admitProbe(HostPort server, Headroom headroom) throws ServerError, IOException {
+        DatabaseLogin login = logins.at(server);
+        if (login == null) {
+            return false;
+        }
+        return headroom.admit(login.user(), () -> {
+            Opened opened = open(server, Duration.ofDays(1)); // a probe may have got in meanwhile
+            return ServerSession.awaitLogin(opened.connection().thenApply(ServerSession::new))
+                    .isOpen();
+        });
+    }
+
+    /** Calls the listener, on an I/O thread, with each blocking request that keeps a server accessible when it is full. */
+    public void onMaintenanceDue(BiConsumer<HostPort, ServerRequest<Boolean>> listener) {
+        maintenanceDue = listener;
+    }
+
+    /** Null unless this is a MySQL or MariaDB server that has responded to a {@link #probe}. */
+    @Nullable
+    Headroom headroom(HostPort server) {
+        return headrooms.get(server);
     }
 
     /** Like {@link #probe}, over a temporary connection, so that it can run concurrently with other probes. */
@@ -352,6 +419,10 @@ public final class DatabaseProbe implements AutoCloseable {
     public void forget(HostPort server) {
         idle.remove(server);
         aliases.remove(server);
+        Headroom headroom = headrooms.remove(server);
+        if (headroom != null) {
+            headroom.close();
+        }
         Opened known = connections.remove(server);
         if (known != null) {
             known.close();
@@ -416,6 +487,7 @@ public final class DatabaseProbe implements AutoCloseable {
     @Override
     public void close() {
         connections.values().forEach(Opened::close);
+        headrooms.values().forEach(Headroom::close);
         lookups.close();
         aliasLookups.close();
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);

@@ -122,6 +122,8 @@ public final class MySqlAdmin implements AutoCloseable {
             stopReceiver(stop.keepsAcks());
         } else if (next instanceof Operation.StartReceiver) {
             start(true, false);
+        } else if (next instanceof Operation.AdmitReceiver admit) {
+            new RefusedReceiver(admin, admit.source()).admit();
         } else if (next instanceof Operation.StartApplier) {
             start(false, true);
         } else if (next instanceof Operation.StopClone) {
@@ -281,6 +283,7 @@ public final class MySqlAdmin implements AutoCloseable {
         }
         admin.change(flavor.changeSource(options, ""));
         start(repoint.startsReceiver(), repoint.startsApplier());
+        new RefusedReceiver(admin, master).restartIfRefused();
         if (hasClients) {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
             fencing.disconnectClients(STATEMENT_TIMEOUT);

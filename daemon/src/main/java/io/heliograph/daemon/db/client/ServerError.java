@@ -21,6 +21,8 @@ public final class ServerError extends Exception {
     /** The code of a server that is too old for a query. No server sends it. */
     static final String UNSUPPORTED_VERSION = "unsupported version";
 
+    static final String TOO_MANY_CONNECTIONS = "1040";
+
     private final String code;
     private final transient @Nullable Denial denial;
 
@@ -56,6 +58,11 @@ public final class ServerError extends Exception {
     /** Whether PostgreSQL is starting, recovering or shutting down (SQLSTATE 57P03, {@code cannot_connect_now}). */
     boolean isNotServing() {
         return code.equals("57P03");
+    }
+
+    /** Whether MySQL or MariaDB has reached {@code max_connections}. */
+    boolean isTooManyConnections() {
+        return code.equals(TOO_MANY_CONNECTIONS);
     }
 
     /** Null unless a login has failed that a new account or password would allow. */

@@ -27,6 +27,7 @@ final class StatusQueries {
     private static final String MYSQL_STATUS =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
+                @@global.max_connections as max_connections,
                 cast(@@timestamp * 1000 as unsigned) as clock /*M! , left(@@global.init_slave, 50) as sign */
                 /*!80026 , left(@@global.init_replica, 50) as sign */
             /*M! , @@global.gtid_current_pos as position,
@@ -46,7 +47,8 @@ final class StatusQueries {
                         ' rpl_semi_sync_master_wait_point=', @@global.rpl_semi_sync_master_wait_point, ' ',
                   (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
-                      'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN'))) as settings */
+                      'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
+                      'THREADS_CONNECTED'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
@@ -56,7 +58,7 @@ final class StatusQueries {
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
                   where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions')
-                    or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use'))
+                    or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use', 'Threads_connected'))
                   as counters */""";
 
     /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
@@ -208,6 +210,7 @@ final class StatusQueries {
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
         settings.put(ServerStatus.SIGN, role.getOrDefault("sign", ""));
         settings.put(ServerStatus.CLOCK, role.getOrDefault("clock", ""));
+        settings.put(ServerStatus.MAX_CONNECTIONS, role.getOrDefault("max_connections", ""));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
         for (String each : (role.getOrDefault("settings", "") + " " + role.getOrDefault("counters", "")).split(" ")) {
             int end = each.indexOf('=');

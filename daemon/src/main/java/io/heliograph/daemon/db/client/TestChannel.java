@@ -48,6 +48,10 @@ final class TestChannel {
             drop();
             SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
             Map<String, String> status = connect(source, login, tls);
+            if (isSourceFull(status) && login != null) {
+                drop();
+                status = admin.admitTo(source, login.user(), () -> connect(source, login, tls));
+            }
             if (isDenied(status) && !tls.isEnabled()) {
                 drop();
                 if (isReceiving(connect(source, login, SourceTls.unverified(true)))) {
@@ -63,9 +67,6 @@ final class TestChannel {
             return isReceiving(status)
                     ? ReplicationTest.PASSED
                     : failed(resultOf(status), source, error.isEmpty() ? "no connection in time" : error);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new NotSent("this node is shutting down");
         } finally {
             drop();
             admin.run("select release_lock('" + LOCK + "') as done");
@@ -97,7 +98,7 @@ final class TestChannel {
 
     /** Starts the receiver, and returns the channel's status once it is conclusive, or the time is up. */
     private Map<String, String> connect(HostPort source, @Nullable ReplicationLogin login, SourceTls tls)
-            throws ServerError, IOException, InterruptedException {
+            throws ServerError, IOException {
         Flavor flavor = admin.flavor();
         List<String> options = new ArrayList<>(SourceOptions.of(flavor, source, login, tls.isEnabled()));
         options.addAll(SourceOptions.tls(flavor, tls));
@@ -107,8 +108,13 @@ final class TestChannel {
         admin.change(flavor.replication("start", "io_thread", NAME));
         long end = System.nanoTime() + TEST_CONNECT_TIMEOUT.toNanos();
         Map<String, String> status = Map.of();
-        while (System.nanoTime() < end && !isReceiving(status) && !isDenied(status)) {
-            TimeUnit.MILLISECONDS.sleep(20);
+        while (System.nanoTime() < end && !isReceiving(status) && !isDenied(status) && !isSourceFull(status)) {
+            try {
+                TimeUnit.MILLISECONDS.sleep(20);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new NotSent("this node is shutting down");
+            }
             status = admin.run(flavor.showReplicaStatus()).stream()
                     .filter(row -> NAME.equals(row.get(flavor.column("Channel_Name"))))
                     .findFirst()
@@ -121,6 +127,10 @@ final class TestChannel {
     private boolean isReceiving(Map<String, String> status) {
         return "Yes".equals(status.get(admin.flavor().column("Replica_IO_Running")))
                 || SOURCE_BEHIND_ERRORS.contains(status.getOrDefault("Last_IO_Errno", ""));
+    }
+
+    private static boolean isSourceFull(Map<String, String> status) {
+        return ServerError.TOO_MANY_CONNECTIONS.equals(status.get("Last_IO_Errno"));
     }
 
     /** Access denied is final, but a network error can be transient. */

@@ -28,6 +28,7 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.rules.Action;
 import io.heliograph.daemon.ha.rules.Assessment;
 import io.heliograph.daemon.ha.rules.Candidates;
+import io.heliograph.daemon.ha.rules.ConnectionUsage;
 import io.heliograph.daemon.ha.rules.DataLoss;
 import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
@@ -155,6 +156,7 @@ final class ClusterController {
     private final AdminLoop loop;
     private final LocalFence localFence;
     private final Reconciler reconciler;
+    private final ConnectionUsage connectionUsage = new ConnectionUsage();
     /** The servers on which the last check found privileges missing. */
     private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
 
@@ -183,6 +185,7 @@ final class ClusterController {
     void onProbe(HostPort server, Sample<Outcome<ServerStatus>> result) {
         cluster().ifPresent(cluster -> {
             tenure(cluster).evidence.observe(cluster, server, result);
+            connectionUsage.observe(server, result);
             // a fence turns semi-sync off if commits hang, and the master stays writable until they end
             if (server.equals(cluster.master().address()) && !localFence.isFencing()) {
                 result.value()
@@ -404,6 +407,11 @@ final class ClusterController {
                         view.get(master),
                         context.now().millis())
                 .blockers();
+    }
+
+    /** See {@link ConnectionUsage#conditions}. */
+    List<ActiveCondition> fullServers() {
+        return cluster().map(connectionUsage::conditions).orElse(List.of());
     }
 
     /** See {@link Conditions#handicaps}. */

@@ -369,6 +369,8 @@ public final class Controller {
                         readiness,
                         ask(alias, controller -> Optional.of(controller.handicaps()))
                                 .orElse(List.of()),
+                        ask(alias, controller -> Optional.of(controller.fullServers()))
+                                .orElse(List.of()),
                         monitor.demotionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
                                 alias, controller -> controller.withAcceptedCommand(condition))

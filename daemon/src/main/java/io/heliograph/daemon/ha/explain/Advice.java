@@ -48,6 +48,7 @@ public final class Advice {
             case WRITES_BLOCKED -> "remove the cause, or fail over to a replica";
             case MASTER_READ_ONLY -> "make it writable, or promote a replica";
             case COMMITTING_ALONE -> "start or repair a replica, and the protection returns by itself";
+            case TOO_MANY_CONNECTIONS -> "find the clients that hold the connections, and shrink their pools; or raise max_connections";
             case SPLIT_BRAIN -> "make it read-only, or stop it if that hangs; if it is the new master, run "
                     + Commands.publish(alias, server) + " instead";
             case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";

@@ -48,6 +48,15 @@ public final class ConditionText {
                 + " can truncate them after a crash): " + advice;
     }
 
+    public static String full(HostPort server, int limit, String advice) {
+        return server + " has used all of its " + limit + " connections, and refuses clients with error 1040: "
+                + advice;
+    }
+
+    public static String nearlyFull(HostPort server, int percent, int limit, String advice) {
+        return server + " has used at least " + percent + " % of its " + limit + " connections: " + advice;
+    }
+
     public static String onlyTheApplier(String fault) {
         return fault + ". Repair only its applier, and leave its source as it is";
     }

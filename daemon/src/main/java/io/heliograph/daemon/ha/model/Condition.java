@@ -18,6 +18,8 @@ public enum Condition {
     MASTER_READ_ONLY(Severity.CRITICAL, "the master is read-only, and no other server is writable"),
     COMMITTING_ALONE(
             Severity.CRITICAL, "the master commits without semi-sync ACKs, and has the only copy of its newest writes"),
+    TOO_MANY_CONNECTIONS(
+            Severity.WARNING, "a server is at or near max_connections; critical if the master refuses clients"),
     SPLIT_BRAIN(Severity.WARNING, "a second server is writable, and does not replicate from the master"),
     WRITABLE_REPLICA(Severity.WARNING, "a replica is writable"),
     UNCONFIRMED_PROMOTION(Severity.CRITICAL, "a server is writable, but nothing confirms that it is the new master"),

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param diagnosis what the probes of all nodes show
  * @param readiness null if this node has none
  * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
+ * @param fullServers see {@link ConnectionUsage#conditions}
  * @param demotionAge time since the running switchover or failover began
  */
 public record Conditions(
@@ -42,6 +43,7 @@ public record Conditions(
         Diagnosis diagnosis,
         @Nullable Readiness readiness,
         List<Blocker> handicaps,
+        List<ActiveCondition> fullServers,
         Duration demotionAge) {
 
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
@@ -101,6 +103,7 @@ public record Conditions(
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);
         }
+        all.addAll(fullServers); // after the other faults, so that a summary shows those
         for (Blocker blocker : blockers()) {
             if (RESTRICTIONS.contains(blocker.kind())
                     && !cluster.isChangingMaster()

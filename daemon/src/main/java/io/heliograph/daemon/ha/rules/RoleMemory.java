@@ -188,8 +188,9 @@ public final class RoleMemory {
             work.startedReceivers.remove(server);
             work.startedAppliers.remove(server);
         }
-        boolean isRestart =
-                operation instanceof Operation.ConfigureReplica || operation instanceof Operation.StartReceiver;
+        boolean isRestart = operation instanceof Operation.ConfigureReplica
+                || operation instanceof Operation.StartReceiver
+                || operation instanceof Operation.AdmitReceiver;
         if (isRestart && (outcome == Outcome.State.OK || outcome == Outcome.State.ERROR)) {
             work.restarts.put(server, new Restart(operation, before.run(), result.received()));
         }

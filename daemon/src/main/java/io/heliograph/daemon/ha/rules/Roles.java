@@ -383,8 +383,14 @@ public final class Roles {
 
     private List<Action> maintainMaster() {
         return at(master).writable()
-                ? Round.firstOf(semiSync::maintainMaster, this::inheritSemiSync, this::enableEvents)
+                ? Round.firstOf(semiSync::maintainMaster, this::inheritSemiSync, this::enableEvents, this::pollIfFull)
                 : List.of();
+    }
+
+    /** The next periodic probe of a refused replica can come only after the master has begun to commit alone. */
+    private List<Action> pollIfFull() {
+        ServerStatus status = at(master).server();
+        return state.isProtected() && status.usesConnections(100) && status.lacksSemiSyncClients() ? POLL : List.of();
     }
 
     /** Keeps a node that is cut off from self-fencing. That node may not know of a pause or maintenance, so neither matters. */
@@ -457,6 +463,7 @@ public final class Roles {
                 () -> configure(server),
                 () -> startThreads(server),
                 () -> restartEndedReceiver(server),
+                () -> admitReceiver(server),
                 () -> makeReadOnly(server),
                 () -> disableEvents(server),
                 () -> isLeftToOperator(server) ? List.of() : removeSign(server));
@@ -474,7 +481,11 @@ public final class Roles {
             return List.of();
         }
         if (isAttached(server)) {
-            return Round.firstOf(() -> configure(server), () -> startThreads(server), () -> awaitRejoin(server));
+            return Round.firstOf(
+                    () -> configure(server),
+                    () -> startThreads(server),
+                    () -> admitReceiver(server),
+                    () -> awaitRejoin(server));
         }
         // repointing stops both threads, so the log must already list those to start again
         boolean areThreadsListed = withThreadsToStart(state, server, replica).equals(state);
@@ -599,6 +610,20 @@ public final class Roles {
                         && master.equals(at(server).source())
                         && memory.hasReceiverGivenUp(server, at(server).server(), now.monotonic())
                 ? Round.run(server, new Operation.StartReceiver())
+                : List.of();
+    }
+
+    /** For a receiver that a full master refuses. Commits may wait for a member of the semi-sync set, so a pause does not stop that. */
+    private List<Action> admitReceiver(HostPort server) {
+        ServerStatus status = at(server).server();
+        Operation<?> admit = new Operation.AdmitReceiver(master);
+        return status.sources().stream().anyMatch(ServerStatus.Source::awaitsFreeConnection)
+                        && master.equals(at(server).source())
+                        && (ownsSettings(server)
+                                || state.has(server, Flag.MEMBER)
+                                || (state.has(server, Flag.REJOIN) && mayChange(server)))
+                        && !memory.hasJustTried(server, status, admit, now.monotonic())
+                ? Round.run(server, admit)
                 : List.of();
     }
 

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Controller;
@@ -130,6 +131,10 @@ final class LiveEnvironment implements AutoCloseable {
         settings.probes()
                 .values()
                 .forEach(probe -> probe.onConnectionLost(server -> loop.post(new Event.ConnectionLost(server))));
+        settings.probes()
+                .values()
+                .forEach(probe -> probe.onMaintenanceDue(
+                        (server, request) -> adminThreads.submit(server, () -> ServerRequest.outcomeOf(request))));
     }
 
     /** A pool that starts a thread only if none is idle, and queues tasks only if it cannot start one. */

@@ -89,6 +89,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         NO_LEADER("has no leader", "have no leader"),
         UNREACHABLE_MASTER("has a master that the nodes cannot reach", "have masters that the nodes cannot reach"),
         ONLY_COPY("can lose writes", "can lose writes"),
+        FULL_MASTER("has a master that refuses new connections", "have masters that refuse new connections"),
         BLANKED("has no masters", "have no masters"),
         RESTORE_CONFLICT("needs a decision", "need a decision"),
         FENCED("gets no new masters", "get no new masters"),
@@ -267,6 +268,8 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             return Kind.ONLY_COPY;
         } else if (condition.kind() == Condition.UNREACHABLE_MASTER) {
             return Kind.UNREACHABLE_MASTER;
+        } else if (condition.kind() == Condition.TOO_MANY_CONNECTIONS && condition.severity() == Severity.CRITICAL) {
+            return Kind.FULL_MASTER;
         }
         return condition.severity() == Severity.CRITICAL ? Kind.NO_MASTER : Kind.CONDITION;
     }

@@ -253,8 +253,8 @@ final class Safety {
                 || (operation instanceof Operation.StartApplier && roles.has(server, RoleState.Flag.START_APPLIER));
         boolean keepsSemiSync = server.equals(known.master().address())
                 ? !(operation instanceof Operation.EnableEvents)
-                : operation instanceof Operation.ConfigureReplica replica
-                        && !replica.setsTimeouts()
+                : ((operation instanceof Operation.ConfigureReplica replica && !replica.setsTimeouts())
+                                || operation instanceof Operation.AdmitReceiver)
                         && (roles.has(server, RoleState.Flag.MEMBER) || roles.has(server, RoleState.Flag.REJOIN));
         sim.check(
                 isOfReparent || finishesRestart || keepsSemiSync,

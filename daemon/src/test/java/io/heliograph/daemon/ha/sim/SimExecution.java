@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -17,6 +18,7 @@ public final class SimExecution<T> {
     private static final long LOCK_WAIT_MILLIS = 1_000;
     private static final long READ_ONLY_LOCK_DELAY_MILLIS = 200;
     private static final long RECONNECT_MILLIS = 250;
+    private static final long NEXT_ATTEMPT_MILLIS = 1_500;
     private static final long FENCE_WAIT_MILLIS = 10_000;
     private static final long QUERY_TIMEOUT_MILLIS = 3_000;
     private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
@@ -60,6 +62,8 @@ public final class SimExecution<T> {
             add("start replica io_thread", () -> start(server::startReceiver));
         } else if (operation instanceof Operation.StopClone) {
             add("kill the clone", server::stopClone);
+        } else if (operation instanceof Operation.AdmitReceiver admit) {
+            admitReceiver(server.servers().get(admit.source()));
         } else if (operation instanceof Operation.StartApplier) {
             add("start replica sql_thread", () -> start(server::startApplier));
         } else if (operation instanceof Operation.Promote promote) {
@@ -94,6 +98,15 @@ public final class SimExecution<T> {
         } else {
             throw new IllegalArgumentException("the model lacks " + operation);
         }
+    }
+
+    private void admitReceiver(SimServer source) {
+        statements.add(new Statement(
+                "make room on " + source,
+                () -> source.connectionLimit.raiseUntil(server.servers().now() + NEXT_ATTEMPT_MILLIS),
+                () -> server.status().sources().stream().noneMatch(ServerStatus.Source::awaitsFreeConnection),
+                NEXT_ATTEMPT_MILLIS,
+                () -> fail(Outcome.State.ERROR, "its receiver has not connected")));
     }
 
     private void demote() {

@@ -192,6 +192,7 @@ public final class SimServer {
     private String applierError = "";
 
     // faults and options
+    final SimConnectionLimit connectionLimit = new SimConnectionLimit();
     private boolean isOutOfConnections;
     private MissingPrivileges missingPrivileges = MissingPrivileges.NONE;
     private long diskFullSince = -1;
@@ -420,7 +421,7 @@ public final class SimServer {
     }
 
     private void connect(SimServer from) {
-        if (from.isOutOfConnections) {
+        if (from.isOutOfConnections || from.connectionLimit.refusesReplicas(servers.now())) {
             failToConnect("Too many connections");
             return;
         }
@@ -1073,7 +1074,7 @@ public final class SimServer {
         return missingPrivileges;
     }
 
-    /** New connections get error 1040; open ones keep working. */
+    /** New connections get error 1040, and no node can make room, unlike with {@link #connectionLimit}. Open ones keep working. */
     public void setOutOfConnections(boolean isOut) {
         isOutOfConnections = isOut;
     }
@@ -1333,6 +1334,7 @@ public final class SimServer {
         }
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
+        connectionLimit.addTo(all);
         all.put(ServerStatus.SIGN, sign.comment());
         all.put(ServerStatus.CLOCK, Long.toString(FIRST_RUN * 1000 + servers.now()));
         return all;

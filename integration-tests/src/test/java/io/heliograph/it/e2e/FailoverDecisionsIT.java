@@ -247,6 +247,7 @@ class FailoverDecisionsIT extends ReparentFixture {
             }
             try (Statement statement = crowd.get(0).createStatement()) {
                 statement.execute("set global max_connections = 10");
+                statement.execute("kill user " + MariaDbReplicas.ADMIN); // or the nodes would make room
                 statement.execute("kill user " + MariaDbReplicas.MONITOR);
                 statement.execute("begin not atomic for dump in (select id from information_schema.processlist"
                         + " where command like 'Binlog Dump%') do kill dump.id; end for; end");

@@ -227,7 +227,7 @@ final class RelayedServers implements AutoCloseable {
         }
     }
 
-    private Connection connect(int number) throws SQLException {
+    Connection connect(int number) throws SQLException {
         return DriverManager.getConnection(
                 server(number).url(), server(number).user(), server(number).password());
     }

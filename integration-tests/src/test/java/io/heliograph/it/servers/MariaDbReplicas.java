@@ -109,7 +109,7 @@ public final class MariaDbReplicas implements AutoCloseable {
                 "--log-bin",
                 "--log-slave-updates",
                 "--slave-net-timeout=12",
-                "--max-connections=20"));
+                "--max-connections=25"));
         options.addAll(moreOptions);
         return options.toArray(String[]::new);
     }

@@ -3,6 +3,7 @@
 #
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
 #   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes two to four minutes
@@ -11,7 +12,7 @@
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent or --endurance: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -36,6 +37,11 @@
 # The exit code is 0 if no row and no master was wrong, every kind of failure occurred, and everything recovered. With --reparent,
 # split-brain must be 0, too, and no acknowledged row may be lost, except for five seconds in each failover with --async.
 #
+# --endurance N kills, freezes or cuts off the master of a semi-sync cluster N times, with automatic failover and rebuild, and no operator.
+# Each fault ends after the failover, and each round when all servers are healthy and the cluster is protected. The last line reads
+# "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
+# values, and every round healed. The hooks need mariadb-backup or mysqlbinlog, which install-servers.sh installs.
+#
 # Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
 # runs can share a machine.
 set -uo pipefail
@@ -46,6 +52,8 @@ distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
+rounds=
+scenario_option=
 semi_sync=no
 async=no
 server=mariadb
@@ -61,7 +69,13 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --server | --picture | --logs) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --endurance | --server | --picture | --logs) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --minutes | --picture | --no-fence | --hook | --async | --common) scenario_option="$1" ;;&
+    --endurance)
+      [[ "$2" =~ ^([1-9][0-9]?|100)$ ]] || fail "--endurance must be a number from 1 to 100, not '$2'"
+      rounds="$2" practice=reparent
+      options+=("$1" "$2") && shift
+      ;;
     --seed) seed="$2" && shift ;;
     --minutes) minutes="$2" && shift ;;
     --server) server="$2" && shift ;;
@@ -81,10 +95,11 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+[ -z "$rounds" ] || [ -z "$scenario_option" ] || fail "--endurance excludes $scenario_option"
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent or --endurance"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"
@@ -93,7 +108,9 @@ PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 for tool in ip nft haproxy; do
   command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh namespaces haproxy"
 done
-printf 'seed %s, %s minutes, %s, %s, semi-sync: %s\n' "$seed" "$minutes" "$practice" "$server" "$semi_sync"
+length="$minutes minutes"
+[ -z "$rounds" ] || length="$rounds rounds"
+printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"
 
 # runs that start together build one after the other
 {

@@ -25,12 +25,14 @@ final class Application implements AutoCloseable {
 
     private final int id;
     private final long pauseMillis;
+    private final long retryMillis;
     private final List<Acknowledged> acknowledged = new ArrayList<>();
     private final Thread thread = new Thread(this::run, "application");
     private volatile String url;
     private volatile boolean closed;
 
-    private Application(int id, String url, Duration pause) {
+    private Application(int id, String url, Duration pause, Duration retryPause) {
+        this.retryMillis = retryPause.toMillis();
         this.pauseMillis = pause.toMillis();
         this.id = id;
         this.url = url;
@@ -38,19 +40,20 @@ final class Application implements AutoCloseable {
         thread.start();
     }
 
-    static Application behindProxy(DataCentre centre) {
+    static Application behindProxy(DataCentre centre, Duration pause) {
         return new Application(
                 centre.number(),
                 Database.url(centre.proxyAddress(), CONNECT_TIMEOUT, Duration.ofSeconds(3)),
-                centre.database().writePause());
+                pause,
+                pause);
     }
 
     /**
      * Starts an application that knows only the address of one server, until {@link #pinTo} gives it another. It reaches that server during every
      * cut, as if it were in the same data centre, and keeps its connection open while the server is frozen.
      */
-    static Application direct(DataCentre server) {
-        return new Application(DIRECT, directUrl(server), server.database().writePause());
+    static Application direct(DataCentre server, Duration retryPause) {
+        return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause);
     }
 
     void pinTo(DataCentre server) {
@@ -97,7 +100,7 @@ final class Application implements AutoCloseable {
 
     private void pause() {
         try {
-            Thread.sleep(pauseMillis);
+            Thread.sleep(retryMillis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

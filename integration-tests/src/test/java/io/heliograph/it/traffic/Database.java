@@ -4,6 +4,10 @@ import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
+import io.heliograph.it.servers.RebuildHooks;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -23,8 +27,9 @@ abstract sealed class Database {
      * @param server value of {@code --server}
      * @param isSemiSync whether a master waits for a replica before it acknowledges a row
      * @param isReparenting whether Heliograph runs the failovers; servers then start read-only, as the documentation requires
+     * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that {@code doctor --cnf} prints
      */
-    record Settings(String server, boolean isSemiSync, boolean isReparenting) {}
+    record Settings(String server, boolean isSemiSync, boolean isReparenting, boolean isRebuilding) {}
 
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
@@ -63,6 +68,23 @@ abstract sealed class Database {
         };
     }
 
+    /** Installs the shipped hooks for these servers. */
+    static RebuildHooks installHooks(List<Database> databases) throws IOException, SQLException {
+        for (Database database : databases) {
+            // otherwise, each start would create the tests' schema and account again, even on an erased server
+            Files.writeString(Path.of(database.query("select @@init_file as file", "file")), "");
+        }
+        return databases.get(0).canClone()
+                ? RebuildHooks.forMySql()
+                : RebuildHooks.forMariaDb(databases.stream()
+                        .map(each -> (MariaDbServer) each.process())
+                        .toList());
+    }
+
+    boolean canClone() {
+        return this instanceof MySql;
+    }
+
     /** JDBC URL of the applications' database at a server or proxy. */
     static String url(String address, Duration connectTimeout, Duration socketTimeout) {
         return "jdbc:mariadb://%s/heliograph?connectTimeout=%d&socketTimeout=%d&useServerPrepStmts=false&allowPublicKeyRetrieval=true"
@@ -79,7 +101,9 @@ abstract sealed class Database {
 
     Connection connect() throws SQLException {
         return DriverManager.getConnection(
-                url(address(), Duration.ofSeconds(5), Duration.ofSeconds(30)), user, password);
+                url(address(), Duration.ofSeconds(5), Duration.ofSeconds(30)) + "&allowMultiQueries=true",
+                user,
+                password);
     }
 
     void run(String... statements) throws SQLException {
@@ -168,6 +192,10 @@ abstract sealed class Database {
             } else if (settings.isReparenting()) {
                 options.addAll(
                         List.of("--slave-net-timeout=4", "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1"));
+            }
+            if (settings.isRebuilding()) {
+                options.addAll(
+                        List.of("--init-rpl-role=SLAVE", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"));
             }
             Database database = new MariaDb(
                     settings,
@@ -268,18 +296,29 @@ abstract sealed class Database {
                 options.add(release.semiSyncPlugins());
                 options.add("--" + release.semiSync(true) + "timeout=86400000");
             }
+            List<String> prefix = new ArrayList<>(inside);
+            if (settings.isRebuilding()) {
+                options.add("--plugin-load-add=mysql_clone.so");
+                // as in the vendor's systemd unit: tells the server that a supervisor restarts it after a clone
+                prefix.addAll(List.of(
+                        "env", "MYSQLD_PARENT_PID=" + ProcessHandle.current().pid()));
+            }
             Database database = new MySql(
                     settings,
                     release,
                     host,
                     MySqlServer.startAt(
-                            release, inside, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
+                            release, prefix, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
             database.run(
                     release.resetBinaryLogs(),
                     "set sql_log_bin = 0",
                     "create user helio@'%' identified by 'observe'",
                     "grant replication client, replication slave, replication_slave_admin, system_variables_admin, connection_admin,"
                             + " system_user, process, reload on *.* to helio@'%'");
+            if (settings.isRebuilding()) {
+                // from the next start on, because the set-up has yet to write
+                database.run("set persist_only super_read_only = 1");
+            }
             return database;
         }
 

@@ -31,7 +31,7 @@ final class Evidence {
     /** Shorter gaps between two rows are not reported. */
     private static final long PAUSE_MICROS = 100_000;
 
-    private static final int MAX_SHOWN = 10;
+    static final int MAX_SHOWN = 10;
 
     /** The old master is read-only before another one is promoted, so that no row can be lost. */
     private static final Set<Scenario> FENCED =
@@ -149,7 +149,7 @@ final class Evidence {
         return problems.isEmpty() && (isControl || (wrong.isEmpty() && wrongMasters == 0));
     }
 
-    private static long key(int centre, int number) {
+    static long key(int centre, int number) {
         return ((long) centre << 32) + number;
     }
 
@@ -265,15 +265,19 @@ final class Evidence {
     }
 
     private static long longestPause(List<Acknowledged> rows, Window window) {
+        return longestPause(rows, window.fromMicros(), window.toMicros());
+    }
+
+    static long longestPause(List<Acknowledged> rows, long fromMicros, long toMicros) {
         long longest = 0;
-        long last = window.fromMicros();
+        long last = fromMicros;
         for (Acknowledged row : rows) {
-            if (window.contains(row.atMicros())) {
+            if (row.atMicros() >= fromMicros && row.atMicros() <= toMicros) {
                 longest = Math.max(longest, row.atMicros() - last);
                 last = row.atMicros();
             }
         }
-        longest = Math.max(longest, window.toMicros() - last);
+        longest = Math.max(longest, toMicros - last);
         return longest < PAUSE_MICROS ? 0 : longest;
     }
 

@@ -9,6 +9,7 @@ import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.Commands;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.ProcessHost;
+import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.servers.TestDirectory;
 import java.io.IOException;
 import java.net.URI;
@@ -31,8 +32,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Heliograph nodes monitor the databases, and HAProxy follows Consul as in the documentation. */
 final class HeliographPractice implements Practice {
@@ -66,9 +70,15 @@ final class HeliographPractice implements Practice {
      * @param hasFence whether an isolated node blanks its keys
      * @param reparents whether Heliograph runs switchovers and failovers itself, without the promotion script
      * @param allowsDataLoss whether an automatic failover may lose the last rows
+     * @param rebuildHooks null unless {@link #startWithAutoRebuild} follows
      */
     HeliographPractice(
-            List<DataCentre> centres, boolean hasHook, boolean hasFence, boolean reparents, boolean allowsDataLoss)
+            List<DataCentre> centres,
+            boolean hasHook,
+            boolean hasFence,
+            boolean reparents,
+            boolean allowsDataLoss,
+            @Nullable RebuildHooks rebuildHooks)
             throws IOException {
         this.allowsDataLoss = allowsDataLoss;
         this.hasHook = hasHook;
@@ -89,6 +99,7 @@ final class HeliographPractice implements Practice {
         if (result.exitCode() != 0) {
             throw new IllegalStateException("heliograph init failed: " + result.stderr());
         }
+        Files.createSymbolicLink(directory.path().resolve("heliograph"), files.resolve("cli"));
         token = Files.readString(files.resolve("cli/admin.token")).strip();
         http = HttpClient.newBuilder()
                 .sslContext(TestCredentials.trust(files.resolve("cli/ca.pem")))
@@ -97,14 +108,22 @@ final class HeliographPractice implements Practice {
         for (DataCentre centre : centres) {
             Path own = files.resolve(centre.toString());
             Path file = own.resolve("heliograph.yaml");
-            Files.writeString(own.resolve("observe"), "observe\n");
-            // the servers of this run have one account for all three logins
-            Files.writeString(
-                    file,
-                    Files.readString(file)
-                            .replaceAll(
-                                    "user: heliograph_\\w+, password-file: [\\w.]+",
-                                    "user: helio, password-file: observe"));
+            if (rebuildHooks == null) {
+                Files.writeString(own.resolve("observe"), "observe\n");
+                // the servers of this run have one account for all three logins
+                Files.writeString(
+                        file,
+                        Files.readString(file)
+                                .replaceAll(
+                                        "user: heliograph_\\w+, password-file: [\\w.]+",
+                                        "user: helio, password-file: observe"));
+            } else {
+                String rebuild = centre.database().canClone() ? "" : ", rebuild: " + rebuildHooks.rebuild();
+                Files.writeString(
+                        file,
+                        "hooks: { pre-rebuild: %s%s }%n%s"
+                                .formatted(rebuildHooks.saveErrant(), rebuild, Files.readString(file)));
+            }
             // the list of stores is the last section of the file
             Files.writeString(
                     file,
@@ -133,6 +152,47 @@ final class HeliographPractice implements Practice {
 
     @Override
     public void start(DataCentre master) {
+        register(master);
+        if (reparents) {
+            enableAutoFailover();
+        }
+        startProxies();
+    }
+
+    /** Instead of {@link #start}. Forces nothing, and gives the nodes only the accounts and privileges that {@code doctor} prints. */
+    void startWithAutoRebuild(DataCentre master) {
+        register(master);
+        grantPrivileges(master);
+        // refused until the nodes have probed the servers with their new accounts
+        await(START_TIMEOUT, () -> {
+            CliResult result =
+                    cli("cluster", "configure", "orders", "--auto-failover", "--auto-rebuild", "--cooldown", "0s");
+            lastProblem = result.stderr();
+            return result.exitCode() == 0;
+        });
+        startProxies();
+    }
+
+    /** Repeats {@code doctor} until it prints no grant: it can check the donor's privilege only with those of its first run. */
+    private void grantPrivileges(DataCentre master) {
+        await(START_TIMEOUT, () -> {
+            CliResult doctor = cli("doctor", "orders", "--rebuild", "--sql");
+            lastProblem = doctor.stderr();
+            if (!doctor.stdout().contains("grant ")) {
+                return doctor.exitCode() == 0;
+            }
+            master.run(doctor.stdout());
+            TrafficRun.awaitReplicas(centres, master);
+            return false;
+        });
+    }
+
+    private CliResult cli(String... arguments) {
+        return Distribution.cli(
+                List.of(arguments), Map.of("XDG_CONFIG_HOME", directory.path().toString()));
+    }
+
+    private void register(DataCentre master) {
         ObjectNode cluster =
                 JSON.createObjectNode().put("master", master.database().address());
         for (DataCentre centre : centres) {
@@ -141,9 +201,9 @@ final class HeliographPractice implements Practice {
             cluster.withObject("/dataCentres").put(address, centre.toString());
         }
         await(START_TIMEOUT, () -> send("PUT", "/v1/clusters/orders", cluster.toString()));
-        if (reparents) {
-            enableAutoFailover();
-        }
+    }
+
+    private void startProxies() {
         String configuration = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
                 .get(0);
         for (DataCentre centre : centres) {
@@ -218,10 +278,10 @@ final class HeliographPractice implements Practice {
                 .orElseThrow();
     }
 
-    private Optional<DataCentre> master() {
+    /** The master that most nodes name. */
+    Optional<DataCentre> master() {
         List<String> named = centres.stream()
-                .map(centre -> send(
-                        request(centre, "/v1/clusters/orders/topology").GET().build()))
+                .map(this::topology)
                 .filter(topology ->
                         !topology.path("lastOperation").path("phase").asText().equals("demoting"))
                 .map(topology -> topology.path("master").asText())
@@ -236,8 +296,7 @@ final class HeliographPractice implements Practice {
     boolean awaitRejoin(DataCentre server, DataCentre master) {
         JsonNode[] last = {JSON.createObjectNode()};
         await(() -> centres.stream().anyMatch(centre -> {
-            JsonNode topology =
-                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
+            JsonNode topology = topology(centre);
             last[0] = topology.path("lastOperation");
             // a node that was cut off can still report the reparent before this one
             return topology.path("master").asText().equals(master.database().address())
@@ -255,8 +314,7 @@ final class HeliographPractice implements Practice {
     String errantTransactionsMessage() {
         String[] message = {""};
         await(() -> centres.stream().anyMatch(centre -> {
-            JsonNode topology =
-                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
+            JsonNode topology = topology(centre);
             message[0] = topology.path("message").asText();
             return topology.path("condition").asText().equals("errant-transactions") && message[0].contains(" lacks: ");
         }));
@@ -285,6 +343,10 @@ final class HeliographPractice implements Practice {
             lastProblem = response.path("detail").asText(lastProblem);
             return response.path("outcome").asText().equals("committed");
         });
+    }
+
+    private JsonNode topology(DataCentre at) {
+        return send(request(at, "/v1/clusters/orders/topology").GET().build());
     }
 
     private HttpRequest.Builder request(DataCentre centre, String path) {
@@ -319,17 +381,50 @@ final class HeliographPractice implements Practice {
 
     @Override
     public boolean isSettled(DataCentre master) {
-        return centres.stream().allMatch(centre -> {
-            JsonNode topology =
-                    send(request(centre, "/v1/clusters/orders/topology").GET().build());
-            long eligible = topology.findValuesAsText("known").stream()
-                    .filter("true"::equals)
-                    .count();
-            return topology.path("master").asText().equals(master.database().address())
-                    && topology.path("condition").asText().equals("none")
-                    && !topology.path("blank").asBoolean()
-                    && eligible == centres.size() - 1;
-        });
+        return centres.stream().allMatch(centre -> isSettled(topology(centre), master));
+    }
+
+    private boolean isSettled(JsonNode topology, DataCentre master) {
+        long eligible = topology.findValuesAsText("known").stream()
+                .filter("true"::equals)
+                .count();
+        return topology.path("master").asText().equals(master.database().address())
+                && topology.path("condition").asText().equals("none")
+                && !topology.path("blank").asBoolean()
+                && eligible == centres.size() - 1;
+    }
+
+    /** Whether every node reports no condition, a protected cluster with all replicas in the semi-sync set, and readiness for a failover. */
+    boolean isFullyRedundant(DataCentre master) {
+        return centres.stream()
+                .map(this::topology)
+                .allMatch(topology -> isSettled(topology, master)
+                        && topology.at("/monitoring/protected").asBoolean()
+                        && topology.at("/monitoring/semiSyncSet").size() == centres.size() - 1
+                        && topology.at("/readiness/ready").asBoolean());
+    }
+
+    /** The running or last rebuild of a server; a missing node if it has none. */
+    JsonNode lastRebuild(DataCentre server) {
+        JsonNode topology = Awaitility.await("a response of " + server)
+                .atMost(SOON)
+                .until(() -> topology(server), json -> json.has("master"));
+        for (JsonNode rebuild : topology.path("rebuilds")) {
+            if (rebuild.path("server").asText().equals(server.database().address())) {
+                return rebuild;
+            }
+        }
+        return JSON.missingNode();
+    }
+
+    /** What an operator would read first. */
+    String statusAndTimelines() {
+        return Stream.of("status", "cluster show orders", "history orders --verbose")
+                .map(command -> {
+                    CliResult result = cli(command.split(" "));
+                    return "$ heliograph " + command + "\n" + result.stdout() + result.stderr();
+                })
+                .collect(Collectors.joining("\n"));
     }
 
     @Override
@@ -342,7 +437,7 @@ final class HeliographPractice implements Practice {
         nodes.get(centre.number()).start();
     }
 
-    /** Last lines of each node's log, and what each node sees. */
+    /** Last lines of the logs of each node and database server, and what each node sees. */
     String describe() {
         StringBuilder text = new StringBuilder("last rejected: " + lastProblem + "\n");
         nodes.forEach((number, node) -> text.append("--- dc")
@@ -351,10 +446,8 @@ final class HeliographPractice implements Practice {
                 .append(node.lastLines())
                 .append('\n'));
         for (DataCentre centre : centres) {
-            text.append(send(request(centre, "/v1/clusters/orders/topology")
-                            .GET()
-                            .build()))
-                    .append('\n');
+            text.append(topology(centre)).append('\n');
+            text.append(centre.database().process().lastLines()).append('\n');
             try {
                 text.append(centre.database().executed()).append('\n');
             } catch (SQLException e) {

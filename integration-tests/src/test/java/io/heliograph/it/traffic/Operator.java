@@ -88,15 +88,21 @@ final class Operator {
         this.links = links;
         this.practice = practice;
         this.random = random;
-        master = centres.get(0);
+        master = startReplication(centres);
         promotions.add(new Promotion(Application.now(), 0, 0, master));
+    }
+
+    /** Makes a cluster of new servers, and returns its master. */
+    static DataCentre startReplication(List<DataCentre> centres) throws SQLException {
+        DataCentre master = centres.get(0);
         for (DataCentre centre : centres) {
             if (centre != master) {
-                repoint(centre, "");
+                centre.database().repoint(master.database());
             }
         }
         master.database().setSemiSync(true);
         master.run("set global read_only = 0");
+        return master;
     }
 
     /** The scenarios of one round. */

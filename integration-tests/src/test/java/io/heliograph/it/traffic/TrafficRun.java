@@ -1,6 +1,8 @@
 package io.heliograph.it.traffic;
 
+import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.traffic.Operator.Scenario;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -25,7 +27,7 @@ public final class TrafficRun {
 
     /**
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered; if Heliograph
-     * reparents, the rules of {@link Safety} must hold, too.
+     * reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see {@link Endurance#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -36,7 +38,8 @@ public final class TrafficRun {
         }
         boolean isSemiSync = options.get("--semi-sync").equals("yes");
         boolean isReparenting = options.get("--practice").equals("reparent");
-        Database.Settings database = new Database.Settings(options.get("--server"), isSemiSync, isReparenting);
+        Database.Settings database = new Database.Settings(
+                options.get("--server"), isSemiSync, isReparenting, options.containsKey("--endurance"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
@@ -46,25 +49,10 @@ public final class TrafficRun {
                 parts.add(centre);
                 centres.add(centre);
             }
-            List<EntryRecorder> entries = centres.stream()
-                    .map(centre -> new EntryRecorder(centre.consul()))
-                    .toList();
-            parts.addAll(entries);
-            boolean isCommon = options.get("--practice").equals("common");
-            Links links = new Links(CENTRES, !isCommon);
-            Practice practice = isCommon
-                    ? new CommonPractice(centres, links, entries)
-                    : new HeliographPractice(
-                            centres,
-                            options.get("--practice").equals("hook"),
-                            options.get("--fence").equals("yes"),
-                            isReparenting,
-                            !isSemiSync);
-            parts.add(practice);
-            if (options.containsKey("--logs") && practice instanceof HeliographPractice heliograph) {
-                parts.add(() -> heliograph.saveLogs(Path.of(options.get("--logs"))));
-            }
-            status = run(options, centres, entries, links, practice) ? 0 : 1;
+            boolean hasPassed = database.isRebuilding()
+                    ? runEndurance(options, centres, parts)
+                    : runScenarios(options, database, centres, parts);
+            status = hasPassed ? 0 : 1;
         } finally {
             Collections.reverse(parts);
             for (AutoCloseable part : parts) {
@@ -72,6 +60,52 @@ public final class TrafficRun {
             }
         }
         System.exit(status);
+    }
+
+    private static boolean runEndurance(
+            Map<String, String> options, List<DataCentre> centres, List<AutoCloseable> parts) throws Exception {
+        List<Database> databases = centres.stream().map(DataCentre::database).toList();
+        RebuildHooks hooks = Database.installHooks(databases);
+        parts.add(hooks);
+        Supervisor supervisor = new Supervisor(databases);
+        parts.add(supervisor);
+        HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks);
+        parts.add(heliograph);
+        parts.add(() -> saveLogs(options, heliograph));
+        return new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks)
+                .run(Integer.parseInt(options.get("--endurance")), new Random(Long.parseLong(options.get("--seed"))));
+    }
+
+    private static boolean runScenarios(
+            Map<String, String> options,
+            Database.Settings database,
+            List<DataCentre> centres,
+            List<AutoCloseable> parts)
+            throws Exception {
+        List<EntryRecorder> entries = centres.stream()
+                .map(centre -> new EntryRecorder(centre.consul()))
+                .toList();
+        parts.addAll(entries);
+        boolean isCommon = options.get("--practice").equals("common");
+        Links links = new Links(CENTRES, !isCommon);
+        Practice practice = isCommon
+                ? new CommonPractice(centres, links, entries)
+                : new HeliographPractice(
+                        centres,
+                        options.get("--practice").equals("hook"),
+                        options.get("--fence").equals("yes"),
+                        database.isReparenting(),
+                        !database.isSemiSync(),
+                        null);
+        parts.add(practice);
+        parts.add(() -> saveLogs(options, practice));
+        return run(options, centres, entries, links, practice);
+    }
+
+    private static void saveLogs(Map<String, String> options, Practice practice) throws IOException {
+        if (options.containsKey("--logs") && practice instanceof HeliographPractice heliograph) {
+            heliograph.saveLogs(Path.of(options.get("--logs")));
+        }
     }
 
     private static boolean run(
@@ -87,9 +121,11 @@ public final class TrafficRun {
         boolean isReparenting = options.get("--practice").equals("reparent");
         Operator operator = new Operator(centres, links, practice, random);
         practice.start(operator.master());
-        List<Application> applications =
-                centres.stream().map(Application::behindProxy).toList();
-        Application direct = isReparenting ? Application.direct(operator.master()) : null;
+        Duration pause = operator.master().database().writePause();
+        List<Application> applications = centres.stream()
+                .map(centre -> Application.behindProxy(centre, pause))
+                .toList();
+        Application direct = isReparenting ? Application.direct(operator.master(), pause) : null;
         List<Application> writers = new ArrayList<>(applications);
         if (direct != null) {
             writers.add(direct);
@@ -109,7 +145,7 @@ public final class TrafficRun {
                 if (!isSemiSync || isReparenting) {
                     // replicas lag after a partition, and a failover would then exceed the maximum data loss, or take
                     // longer
-                    awaitReplicas(centres, operator);
+                    awaitReplicas(centres, operator.master());
                 }
                 DataCentre old = operator.master();
                 System.out.printf(
@@ -121,7 +157,7 @@ public final class TrafficRun {
             }
         }
         writers.forEach(Application::close);
-        awaitReplicas(centres, operator);
+        awaitReplicas(centres, operator.master());
         boolean isControl = practice instanceof CommonPractice;
         Duration maxDataLoss = isSemiSync ? Duration.ZERO : HeliographPractice.MAX_DATA_LOSS;
         boolean isRight = evidence.report(
@@ -166,10 +202,10 @@ public final class TrafficRun {
     }
 
     /** Waits until all replicas have what the master has. */
-    private static void awaitReplicas(List<DataCentre> centres, Operator operator) throws SQLException {
-        String last = operator.master().database().executed();
+    static void awaitReplicas(List<DataCentre> centres, DataCentre master) throws SQLException {
+        String last = master.database().executed();
         for (DataCentre centre : centres) {
-            if (centre != operator.master()) {
+            if (centre != master) {
                 centre.database().awaitApplied(last);
             }
         }

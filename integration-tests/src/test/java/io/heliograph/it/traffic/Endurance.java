@@ -1,0 +1,323 @@
+package io.heliograph.it.traffic;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.it.servers.RebuildHooks;
+import io.heliograph.it.traffic.Application.Acknowledged;
+import io.heliograph.it.traffic.DataCentre.Row;
+import io.heliograph.it.traffic.Links.Part;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
+
+/**
+ * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After the set-up, only the
+ * applications write to a server, and the nodes get no request that changes anything.
+ */
+final class Endurance {
+
+    private enum Fault {
+        KILL,
+        FREEZE,
+        /** Of the master's whole data centre, with its node. */
+        CUT;
+
+        String title() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * @param episode from the fault to full redundancy
+     * @param outageMicros the longest time without an acknowledged row in any data centre that was not cut off
+     */
+    private record Round(Fault fault, Safety.Episode episode, long outageMicros, boolean isRebuilt) {
+
+        long redundancyMicros() {
+            return episode.toMicros() - episode.fromMicros();
+        }
+    }
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(4);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+    /** Only the direct application writes at the usual rate, up to the fault. Otherwise, a replica of a busy machine would hardly catch up. */
+    private static final Duration WRITE_PAUSE = Duration.ofMillis(100);
+
+    private final List<DataCentre> centres;
+    private final Links links;
+    private final HeliographPractice heliograph;
+    private final Supervisor supervisor;
+    private final RebuildHooks hooks;
+    private final List<Application> proxied;
+    private final Application direct;
+    private final List<Round> rounds = new ArrayList<>();
+    private final List<String> problems = new ArrayList<>();
+    private DataCentre master;
+
+    /** Sets the cluster up, and starts the applications. */
+    Endurance(
+            List<DataCentre> centres,
+            Links links,
+            HeliographPractice heliograph,
+            Supervisor supervisor,
+            RebuildHooks hooks)
+            throws IOException, SQLException {
+        this.centres = centres;
+        this.links = links;
+        this.heliograph = heliograph;
+        this.supervisor = supervisor;
+        this.hooks = hooks;
+        hooks.configure(hooks.rebuild(), supervisor.hookSettings());
+        master = Operator.startReplication(centres);
+        heliograph.startWithAutoRebuild(master);
+        proxied = centres.stream()
+                .map(centre -> Application.behindProxy(centre, WRITE_PAUSE))
+                .toList();
+        direct = Application.direct(master, WRITE_PAUSE);
+    }
+
+    /** Returns whether every round has healed, no acknowledged row is lost, no two masters have acknowledged rows, and all checksums are equal. */
+    boolean run(int count, Random random) throws IOException, SQLException {
+        try {
+            awaitRedundancy();
+            for (Fault fault : draw(count, random)) {
+                rounds.add(runRound(fault));
+            }
+            writers().forEach(Application::close);
+            awaitReplicas();
+        } catch (ConditionTimeoutException | SQLException e) {
+            System.out.println(heliograph.describe());
+            System.out.println(heliograph.statusAndTimelines());
+            System.out.printf("problem: not healed after %d complete rounds: %s%n", rounds.size(), e.getMessage());
+            return false;
+        }
+        return report();
+    }
+
+    /** Each three rounds have every fault once, so a longer run begins like a shorter one with the same seed. */
+    private static List<Fault> draw(int count, Random random) {
+        List<Fault> faults = new ArrayList<>();
+        while (faults.size() < count) {
+            List<Fault> next = new ArrayList<>(List.of(Fault.values()));
+            Collections.shuffle(next, random);
+            faults.addAll(next);
+        }
+        return faults.subList(0, count);
+    }
+
+    // ---- one round
+
+    private Round runRound(Fault fault) throws IOException, SQLException {
+        DataCentre old = master;
+        String name = "round %2d: %-6s %s".formatted(rounds.size() + 1, fault.title(), old);
+        List<Application> connected = proxied.stream()
+                .filter(application -> fault != Fault.CUT || application.id() != old.number())
+                .toList();
+        JsonNode earlierRebuild = heliograph.lastRebuild(old);
+        direct.pinTo(old);
+        awaitWrites(writers());
+
+        long from = Application.now();
+        try {
+            begin(fault, old);
+            await("a failover", () -> {
+                master = heliograph.master().orElse(old);
+                return master != old;
+            });
+            awaitWrites(connected);
+            end(fault, old);
+            awaitRedundancy();
+        } catch (ConditionTimeoutException e) {
+            System.out.println(name + " FAILED");
+            throw e;
+        }
+        long to = Application.now();
+
+        JsonNode rebuild = heliograph.lastRebuild(old);
+        Round round = new Round(
+                fault,
+                new Safety.Episode(name, from, to, old.number(), master.number(), true, OptionalLong.empty()),
+                connected.stream()
+                        .mapToLong(application -> Evidence.longestPause(application.acknowledged(), from, to))
+                        .max()
+                        .orElseThrow(),
+                !rebuild.isMissingNode() && !rebuild.path("id").equals(earlierRebuild.path("id")));
+        System.out.printf(
+                "%s -> %s, outage %s, %-9s full redundancy after %s%n",
+                name,
+                master,
+                seconds(round.outageMicros()),
+                round.isRebuilt() ? "rebuilt," : "rejoined,",
+                seconds(round.redundancyMicros()));
+        for (JsonNode step : rebuild.path("timeline")) {
+            if (round.isRebuilt() && step.path("type").asText().equals("failed")) {
+                System.out.println("  an attempt failed: " + step.path("text").asText());
+            }
+        }
+        return round;
+    }
+
+    private void begin(Fault fault, DataCentre centre) throws IOException {
+        switch (fault) {
+            case KILL -> supervisor.kill(centre.database());
+            case FREEZE -> centre.database().process().pause();
+            case CUT -> {
+                links.cut(Part.DATABASES, centre);
+                links.cut(Part.NODES, centre);
+            }
+        }
+    }
+
+    private void end(Fault fault, DataCentre centre) throws IOException {
+        switch (fault) {
+            case KILL -> supervisor.release(centre.database());
+            case FREEZE -> centre.database().process().resume();
+            case CUT -> links.heal();
+        }
+    }
+
+    /** The nodes' word is not enough: each replica must also apply a row that was written afterwards. */
+    private void awaitRedundancy() throws SQLException {
+        await("three healthy servers and a protected cluster", () -> heliograph.isFullyRedundant(master));
+        awaitWrites(proxied);
+        awaitReplicas();
+    }
+
+    private void awaitReplicas() throws SQLException {
+        TrafficRun.awaitReplicas(centres, master);
+    }
+
+    private static void awaitWrites(List<Application> applications) {
+        long since = Application.now();
+        await("a write of each application", () -> applications.stream().allMatch(each -> each.hasWrittenSince(since)));
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what)
+                .atMost(TIMEOUT)
+                .pollInterval(POLL_INTERVAL)
+                .pollInSameThread()
+                .until(condition);
+    }
+
+    private List<Application> writers() {
+        return Stream.concat(proxied.stream(), Stream.of(direct)).toList();
+    }
+
+    // ---- the result
+
+    private boolean report() throws IOException, SQLException {
+        printDistribution("outage", Round::outageMicros);
+        printDistribution("time to full redundancy", Round::redundancyMicros);
+        boolean areEqual = compareChecksums();
+        String rows = checkRows();
+        problems.forEach(problem -> System.out.println("problem: " + problem));
+        System.out.printf(
+                "rounds=%d %s checksums=%s rebuilds=%d saved-files=%d%n",
+                rounds.size(),
+                rows,
+                areEqual ? "equal" : "different",
+                rounds.stream().filter(Round::isRebuilt).count(),
+                countSavedFiles());
+        return areEqual && problems.isEmpty();
+    }
+
+    private boolean compareChecksums() throws SQLException {
+        Set<Long> checksums = new HashSet<>();
+        for (DataCentre centre : centres) {
+            long checksum = Long.parseLong(centre.query("checksum table traffic extended", "Checksum"));
+            System.out.printf(
+                    "%s: %s rows, checksum %d%n",
+                    centre, centre.query("select count(*) as n from traffic", "n"), checksum);
+            checksums.add(checksum);
+        }
+        return checksums.size() == 1;
+    }
+
+    /** A row is lost if any server lacks it. Returns the figures for the last line. */
+    private String checkRows() throws SQLException {
+        Map<Long, Row> kept = new HashMap<>();
+        master.rows().forEach(row -> kept.put(Evidence.key(row.centre(), row.number()), row));
+        for (DataCentre centre : centres) {
+            kept.keySet()
+                    .retainAll(centre.rows().stream()
+                            .map(row -> Evidence.key(row.centre(), row.number()))
+                            .collect(Collectors.toSet()));
+        }
+        List<Safety.Write> writes = new ArrayList<>();
+        int lost = 0;
+        for (Application application : writers()) {
+            for (Acknowledged acknowledged : application.acknowledged()) {
+                Row row = kept.get(Evidence.key(application.id(), acknowledged.number()));
+                if (row != null) {
+                    writes.add(new Safety.Write(row.server(), row.sentMicros(), acknowledged.atMicros(), false));
+                } else if (++lost <= Evidence.MAX_SHOWN) {
+                    long faults = rounds.stream()
+                            .filter(round -> round.episode().fromMicros() <= acknowledged.atMicros())
+                            .count();
+                    problems.add("row %d of application %d is lost; it was acknowledged after %d faults"
+                            .formatted(acknowledged.number(), application.id(), faults));
+                }
+            }
+        }
+        Safety.Verdict verdict =
+                Safety.judge(rounds.stream().map(Round::episode).toList(), writes, Duration.ZERO);
+        problems.addAll(verdict.problems());
+        return "acknowledged=%d lost=%d split-brain=%d".formatted(writes.size() + lost, lost, verdict.splitBrainRows());
+    }
+
+    private long countSavedFiles() throws IOException {
+        Path directory = Files.createDirectories(hooks.saveErrant().resolveSibling("errant"));
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.count();
+        }
+    }
+
+    private void printDistribution(String title, ToLongFunction<Round> micros) {
+        System.out.printf("%-24s %6s %8s %8s %8s %8s%n", title, "rounds", "shortest", "median", "90 %", "longest");
+        printQuantiles("all", round -> true, micros);
+        for (Fault fault : Fault.values()) {
+            printQuantiles(fault.title(), round -> round.fault() == fault, micros);
+        }
+        printQuantiles("rejoined", round -> !round.isRebuilt(), micros);
+        printQuantiles("rebuilt", Round::isRebuilt, micros);
+    }
+
+    private void printQuantiles(String title, Predicate<Round> isWanted, ToLongFunction<Round> micros) {
+        long[] sorted =
+                rounds.stream().filter(isWanted).mapToLong(micros).sorted().toArray();
+        int count = sorted.length;
+        if (count > 0) {
+            System.out.printf(
+                    "  %-22s %6d %8s %8s %8s %8s%n",
+                    title,
+                    count,
+                    seconds(sorted[0]),
+                    seconds((sorted[(count - 1) / 2] + sorted[count / 2]) / 2),
+                    seconds(sorted[(count * 9 - 1) / 10]),
+                    seconds(sorted[count - 1]));
+        }
+    }
+
+    private static String seconds(long micros) {
+        return String.format(Locale.ROOT, "%4.1f s", micros / 1e6);
+    }
+}

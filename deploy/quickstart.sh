@@ -3,7 +3,8 @@
 #
 #   quickstart.sh [--with-mariadb] [--with-consul] [--build] [--check]
 #
-#   --with-mariadb  instead, run a switchover and a failover of three MariaDB servers while an application writes
+#   --with-mariadb  instead, run a switchover and a failover of three MariaDB servers while an application writes;
+#                   if mariadb-backup is installed, servers can also be rebuilt
 #   --with-consul   start one Consul per data centre; set CONSUL to the binary, or put it on the PATH
 #   --build         build this clone, even if heliograph is installed
 #   --check         do not stay up: exit with 0 if everything happened as printed, otherwise with 1
@@ -66,6 +67,7 @@ cleanup() {
   set +e
   for job in $(jobs -p); do kill -9 "$job" && wait "$job"; done 2>/dev/null
   if [ -n "$work" ]; then
+    for file in "$work"/*/run; do : >"$file"; done 2>/dev/null # a hook must not start a server again
     for file in "$work"/*/pid; do
       file="${file%/pid}"
       demo kill "${file##*/}" >/dev/null 2>&1
@@ -170,6 +172,7 @@ start_nodes() {
       edit "$configuration" "s|^# - { name: consul.*|- { name: consul, type: consul, url: \"http://127.0.0.1:$port\" }|"
       start_consul "$i"
     fi
+    [ ! -f "$work/hooks.yaml" ] || cat "$work/hooks.yaml" >>"$configuration"
     [ "$i" -ne 1 ] || heliograph bootstrap --config "$configuration" >/dev/null
     # A killed JVM leaves its temporary files behind.
     quoted exec env HELIOGRAPH_JAVA_OPTS="${HELIOGRAPH_JAVA_OPTS:-} -Djava.io.tmpdir=." "$program" server \

@@ -15,6 +15,8 @@ install_db="$(find_mariadb mariadb-install-db)"
 
 declare -a address=()
 
+can_rebuild() { type -P mariadb-backup mariadb-binlog mbstream flock setsid >/dev/null; }
+
 # Starts three empty servers. Only this user can administer them, through sockets in the private directory.
 prepare() {
   local i user
@@ -30,13 +32,45 @@ export TMPDIR=.
 [ -d data ] || $(quoted "$install_db" --no-defaults --datadir=./data --auth-root-socket-user="$user" --skip-test-db \
       --skip-name-resolve --innodb-log-file-size=8M) || exit
 exec $(quoted "$mariadbd" --defaults-file=./mariadb.cnf --datadir=./data --socket=socket --user="$user" \
-      --bind-address=127.0.0.1 --port="$port" --server-id="$i")
+      --bind-address=127.0.0.1 --port="$port" --server-id="$i") "\$@"
 RUN
     quoted exec env -u MYSQL_PWD "$mariadb" --no-defaults --host=localhost --protocol=socket --socket=data/socket \
       --user="$user" >"$work/db$i/client"
     echo '"$@"' >>"$work/db$i/client"
     demo start "db$i"
   done
+  ! can_rebuild || install_hooks
+}
+
+# Links to the shipped hooks, each with its settings beside it. A local shell takes the place of ssh, and demo that of systemctl.
+install_hooks() {
+  local hook directory="$work/hooks"
+  mkdir "$directory"
+  hook_password="$(new_password)"
+  printf '[client]\nuser = rebuild\npassword = %s\n' "$hook_password" >"$directory/client.cnf"
+  for hook in heliograph-save-errant heliograph-mariadb-backup; do
+    ln -s "$(dirname "$(readlink -f "$program")")/$hook" "$directory"
+    {
+      printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"
+      echo "site_names=([${address[1]#*:}]=db1 [${address[2]#*:}]=db2 [${address[3]#*:}]=db3)"
+      cat <<'SETTINGS'
+save_directory="$site_work/errant"
+site_demo() { DEMO_DIRECTORY="$site_work" bash "$site_demo" "$1" "${site_names[$2]}"; }
+client_options() { printf '%s\n' "--defaults-file=$site_work/hooks/client.cnf" "--host=$1" "--port=$2"; }
+remote() { sh -c "$3"; }
+stop_server() { ! site_demo is-running "$2" || site_demo kill "$2"; }
+start_server() { site_demo start "$2"; }
+data_directory() { echo "$site_work/${site_names[$2]}/data"; }
+server_program() (cd "$site_work/${site_names[$2]}" && bash run --datadir="$PWD/data" "${@:3}")
+SETTINGS
+    } >"$directory/$hook.conf"
+  done
+  cat >"$work/hooks.yaml" <<YAML
+
+hooks:
+  pre-rebuild: ../hooks/heliograph-save-errant
+  rebuild: ../hooks/heliograph-mariadb-backup
+YAML
 }
 
 new_password() { od -An -N12 -tx1 /dev/urandom | tr -d ' \n'; }
@@ -53,6 +87,9 @@ grant replication slave on *.* to replication@'127.0.0.1' identified by '$passwo
 create database shop;
 create table shop.orders (id bigint primary key);
 grant select, insert on shop.* to application@'127.0.0.1' identified by '$(cat "$work/application/password")';
+SQL
+  ! can_rebuild || demo sql db1 <<SQL
+grant reload, process, binlog monitor, replication slave on *.* to rebuild@'127.0.0.1' identified by '$hook_password';
 SQL
   for i in 2 3; do
     demo sql "db$i" <<SQL
@@ -87,6 +124,7 @@ tell() {
   heliograph doctor orders --sql | demo sql db1 --binary-mode
   say '$ heliograph cluster configure orders --auto-failover'
   await "automatic failover" heliograph cluster configure orders --auto-failover
+  ! can_rebuild || lines=1 run heliograph cluster configure orders --auto-rebuild
 
   step "An application reads the master from the key mysql/master/orders in dc1's store, and inserts rows"
   echo 'exec bash java ../dc1/data/heliograph.db write .' >"$work/application/run"
@@ -110,7 +148,8 @@ tell() {
 }
 
 suggest() {
-  local name=db1
+  local name=db1 fate="it cannot rejoin"
+  ! can_rebuild || fate="it is rebuilt automatically"
   [ "$master" = "${address[1]}" ] || name=db3
   cat <<TEXT
     heliograph history orders --verbose   # the timeline of the failover
@@ -118,19 +157,42 @@ suggest() {
     heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for an hour
     heliograph cluster show orders        # repeat until the failover readiness is "ready"
     demo freeze $name                       # the master hangs; this terminal shows when writes continue
-    demo thaw $name                         # it is fenced; with an unacknowledged last row, it cannot rejoin
+    demo thaw $name                         # it is fenced; with an unacknowledged last row, $fate
     demo kill dc3                         # a node crashes; demo start dc3 brings it back
     heliograph status                     # what is wrong, and what to do
     demo verify                           # count the missing rows again
 TEXT
+  if ! can_rebuild; then
+    printf '\nTo try a rebuild, install mariadb-backup, and start the quickstart again.\n'
+    return
+  fi
+  cat <<TEXT
+
+A failure that needs a rebuild, while db2 is a replica:
+
+    demo sql db2 -e 'delete from shop.orders'   # an administrator is on the wrong server
+    heliograph rebuild orders ${address[2]}    # saves that errant transaction, and replaces db2's data with a copy
+TEXT
 }
 
-# Follows the first suggestions, and proves that the check for missing rows can fail.
+check_rebuild() {
+  local first
+  first="$(head -n 1 "$work/application/acknowledged")"
+  step "A failure that needs a rebuild"
+  run demo sql db2 -e 'delete from shop.orders'
+  run heliograph rebuild orders "${address[2]}" --yes
+  grep -qr 'delete from shop.orders' "$work/errant" || fail "the errant transaction of db2 was not saved"
+  [ "$(demo sql db2 -Ne "select id from shop.orders where id = $first")" = "$first" ] || fail "db2 lacks a row after its rebuild"
+  await "failover readiness after the rebuild of db2" is_ready
+}
+
+# Follows the first suggestions and the rebuild, and proves that the check for missing rows can fail.
 check_more() {
   local i
   run demo start db2
   lines=1 run heliograph acknowledge orders
   await "failover readiness after the rejoin of db2" is_ready
+  ! can_rebuild || check_rebuild
   for i in 1 3; do
     [ "$master" != "${address[i]}" ] ||
       demo sql "db$i" -e "delete from shop.orders where id = $(head -n 1 "$work/application/acknowledged")"

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -121,6 +122,7 @@ public final class DatabaseProbe implements AutoCloseable {
 
     private final Map<HostPort, Headroom> headrooms = new ConcurrentHashMap<>();
     private volatile BiConsumer<HostPort, ServerRequest<Boolean>> maintenanceDue = (server, request) -> {};
+    private volatile Predicate<HostPort> isManaged = server -> false;
     private volatile Consumer<HostPort> connectionLost = server -> {};
 
     /** A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was last checked. */
@@ -245,7 +247,10 @@ public final class DatabaseProbe implements AutoCloseable {
         if (!connections.containsKey(server)) {
             forget(server); // it was forgotten during the probe
         } else if (headroom.observe(status)) {
-            maintenanceDue.accept(server, () -> headroom.maintain() && (status != null || admitProbe(server, headroom)));
+            maintenanceDue.accept(
+                    server,
+                    () -> headroom.maintain()
+                            && (status != null || (isManaged.test(server) && admitProbe(server, headroom))));
         }
     }
 
@@ -262,8 +267,13 @@ public final class DatabaseProbe implements AutoCloseable {
         });
     }
 
-    /** Calls the listener, on an I/O thread, with each blocking request that keeps a server accessible when it is full. */
-    public void onMaintenanceDue(BiConsumer<HostPort, ServerRequest<Boolean>> listener) {
+    /**
+     * Calls the listener, on an I/O thread, with each blocking request that keeps a server accessible when it is full.
+     *
+     * @param managed whether the leader manages a server. No variable of any other is changed for a probe
+     */
+    public void onMaintenanceDue(Predicate<HostPort> managed, BiConsumer<HostPort, ServerRequest<Boolean>> listener) {
+        isManaged = managed;
         maintenanceDue = listener;
     }
 

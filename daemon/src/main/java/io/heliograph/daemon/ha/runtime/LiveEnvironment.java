@@ -134,6 +134,7 @@ final class LiveEnvironment implements AutoCloseable {
         settings.probes()
                 .values()
                 .forEach(probe -> probe.onMaintenanceDue(
+                        this::isManaged,
                         (server, request) -> adminThreads.submit(server, () -> ServerRequest.outcomeOf(request))));
     }
 
@@ -170,6 +171,12 @@ final class LiveEnvironment implements AutoCloseable {
     private Event.LeadershipChanged leadership() {
         long voters = log.members().stream().filter(GroupMember::voting).count();
         return new Event.LeadershipChanged(leaderTerm(), Math.toIntExact(voters));
+    }
+
+    private boolean isManaged(HostPort server) {
+        return state.get().clusters().toReconcile().stream()
+                .anyMatch(
+                        cluster -> cluster.monitoring().orElseThrow().servers().contains(server));
     }
 
     private long leaderTerm() {

@@ -5,6 +5,8 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -155,6 +157,9 @@ public record SettingsApi(
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
         outcome = next.policy().isAutomatic() ? outcome : warnOfSemiSync(cluster, outcome);
+        outcome = next.policy().isAutoRebuild() && !cluster.policy().isAutoRebuild()
+                ? warnOfRebuildNeeds(cluster.alias(), outcome)
+                : outcome;
         return outcome instanceof WriteOutcome.Committed done && !hasSameServers
                 ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
                 : outcome;
@@ -166,6 +171,19 @@ public record SettingsApi(
             throw HttpProblem.conflict("--auto-rebuild needs a hook that saves errant transactions, and node "
                     + node.id() + " has none; set hooks.pre-rebuild on every node");
         }
+    }
+
+    /** Otherwise, the operator would learn of a missing plugin, grant or hook only after the next failover. */
+    private WriteOutcome warnOfRebuildNeeds(String alias, WriteOutcome outcome) {
+        if (!(outcome instanceof WriteOutcome.Committed done)) {
+            return outcome;
+        }
+        return done.with(topology.doctor().check(node.cluster(alias), true).checks().stream()
+                .filter(check -> check.need() == Checklist.Need.REBUILD && check.state() == Checklist.State.MISSING)
+                .limit(1)
+                .map(check -> "an automatic rebuild may fail (" + (check.server() == null ? "" : check.server() + ": ")
+                        + check.message() + "); run " + Commands.doctor(alias))
+                .toList());
     }
 
     /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */

@@ -199,7 +199,7 @@ class RebuildHooksIT {
             assertThat(servers.query(2, "select @@gtid_binlog_state").split(","))
                     .containsExactlyInAnyOrder("0-3-2", last, "7-9-1");
             assertThat(servers.query(1, "select @@gtid_binlog_pos"))
-                    .as("the load goes on")
+                    .as("the load continues")
                     .doesNotContain(last + ",");
             servers.repoint(2, 1);
             catchUp(2, 1);

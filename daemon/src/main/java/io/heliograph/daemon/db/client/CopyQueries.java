@@ -16,7 +16,7 @@ final class CopyQueries {
 
     private static final String NO_SUCH_TABLE_ERROR = "1146";
 
-    /** {@code pid} is 0 after a restart. The state stays "In Progress" from the end of the copy until that restart, and for ever after a crash. */
+    /** {@code pid} is 0 after a restart. The state stays "In Progress" from the end of the copy until that restart, and forever after a crash. */
     private static final String LAST_CLONE =
             """
             select unix_timestamp(begin_time) as id, pid as pid, state as state, error_no as error,

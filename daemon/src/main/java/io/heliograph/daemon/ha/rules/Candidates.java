@@ -451,9 +451,16 @@ public final class Candidates {
         if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
             faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
+        int firstConsequence = faults.size();
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
-        errantFault(server).ifPresent(faults::add);
+        // errant transactions are the likely cause of an applier error
+        errantFault(server)
+                .ifPresent(fault -> faults.add(
+                        !probe.errant().isEmpty() && !probe.receiving() && probe.isConnected()
+                                ? firstConsequence
+                                : faults.size(),
+                        fault));
         settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
         // on a faulty replica, these are mostly consequences
         if (masterProbe.writable() && faults.isEmpty()) {

@@ -36,7 +36,7 @@ public final class ErrantTransactions {
             }
             for (KnownServer known : monitoring.known()) {
                 // use the GTID sets in the Raft log too, because a server may be down
-                errant = known.server().equals(server) || errant.isEmpty()
+                errant = errant.isEmpty() || Replicas.isDownstreamOf(known.server(), server, view)
                         ? errant
                         : errant.subtract(GtidSet.parse(known.position()));
             }

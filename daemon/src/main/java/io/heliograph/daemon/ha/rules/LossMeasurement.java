@@ -49,10 +49,12 @@ public final class LossMeasurement {
 
     private static Optional<Command.RecordLoss> measure(
             MasterChange failover, RegisteredCluster cluster, ServerStatus old, ServerStatus master) {
-        if (Replicas.hasChangedIdentity(
-                cluster,
-                failover.from(),
-                Map.of(failover.from(), old, cluster.master().address(), master))) {
+        // a master with the same id reuses the GTIDs of the lost transactions
+        if (old.id().equals(master.id())
+                || Replicas.hasChangedIdentity(
+                        cluster,
+                        failover.from(),
+                        Map.of(failover.from(), old, cluster.master().address(), master))) {
             return Optional.empty();
         }
         Optional<KnownServer> beforeFailover = Replicas.known(cluster, failover.from());

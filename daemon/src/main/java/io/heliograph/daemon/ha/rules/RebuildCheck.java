@@ -234,6 +234,9 @@ public final class RebuildCheck {
             return Optional.empty();
         } else if (isUnknown) {
             return blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.errantUnknown(isStopped()));
+        } else if (recipient.server().isDelayed()
+                && !recipient.server().executed().contains(errant())) {
+            return blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.ERRANT_IS_DELAYED);
         }
         return errant().isEmpty() || site.hooks().contains(Hook.PRE_REBUILD)
                 ? Optional.empty()

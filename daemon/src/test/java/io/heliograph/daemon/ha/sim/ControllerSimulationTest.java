@@ -43,6 +43,9 @@ class ControllerSimulationTest {
         "271766, a forced failover waits for a blocked applier, and the other replica is errant",
         "281372, a replica that awaits its repointing has a rebuilt old master as its source",
         "231819, a replica below the old master has commits that wait on the new one",
+        "330037, a forced failover promotes a twin of the master, so that the loss cannot be measured",
+        "330169, the log records the position of a replica below an errant one",
+        "330207, a delayed replica is to be rebuilt before it has applied its errant transactions",
         "231829, the only replica passes for a second address of the master"
     })
     void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {

@@ -328,6 +328,17 @@ class RebuildScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_stray_write_breaks_the_applier_then_the_status_names_the_cause_and_the_rebuild(String version) {
+        start(three(version));
+        last.writeAsAdmin(transaction -> {});
+        last.setApplierBroken(true);
+        sim.run(3_000);
+
+        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("heliograph rebuild orders db3:3306");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
     void when_the_file_lacks_errant_transactions_then_the_operator_must_discard_them(String version) {
         startWithErrantOldMaster(three(version));
         db1.purgeBinaryLogs();

@@ -27,6 +27,9 @@ public final class RebuildText {
             "would send semi-sync ACKs as soon as it restarts; remove the replica side of semi-sync from its option file, and restart it";
     public static final String ERRANT_IS_DELAYED =
             "has errant transactions that are only in its relay log, and cannot be saved; let it apply them without its delay, or add --discard-errant";
+    public static final String IS_FULL = "has reached max_connections";
+    public static final String HOOK_INSTEAD_OF_CLONE =
+            "has no clone plugin, so hooks.rebuild must be able to copy MySQL; otherwise, add plugin_load_add = mysql_clone.so";
     public static final String OWN_DONOR = "cannot be its own donor";
     public static final String LACKS_PLUGIN =
             "lacks the clone plugin: add plugin_load_add = mysql_clone.so to its option file, and restart it";

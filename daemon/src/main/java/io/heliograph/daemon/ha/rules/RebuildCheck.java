@@ -113,6 +113,9 @@ public final class RebuildCheck {
         if (donor().equals(master)) {
             warnings.add(RebuildText.masterIsDonor(master));
         }
+        if (options.method() == null && method() == Method.HOOK && supportsClone()) {
+            warnings.add(server + " " + RebuildText.HOOK_INSTEAD_OF_CLONE);
+        }
         if (areAcksNeeded()) {
             warnings.add(RebuildText.commitsAlone(master));
         }
@@ -326,6 +329,8 @@ public final class RebuildCheck {
                                     .map(Blocker::message)
                                     .toList()))
                             .orElse(ServerClauses.UNMONITORED)));
+        } else if (view.get(donor).server().usesConnections(100)) {
+            return blocker(Kind.NO_DONOR, donor, RebuildText.unfitDonor(RebuildText.IS_FULL));
         } else if (otherRecipient.isPresent()) {
             return blocker(Kind.NO_DONOR, donor, RebuildText.isDonorFor(otherRecipient.get()));
         }

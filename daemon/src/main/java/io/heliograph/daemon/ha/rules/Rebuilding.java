@@ -389,7 +389,10 @@ final class Rebuilding {
             case OUTDATED -> startOver(withNothingErased(state), result.message());
             case REFUSED -> commit(withNothingErased(
                     state.withRebuild(server, rebuild().withoutErasure()).withEndedRebuild(server, failed)));
-            case FAILED, UNKNOWN -> commit(state.withEndedRebuild(server, failed));
+                // demoting a donor disconnects its clients, and a backup is one
+            case FAILED, UNKNOWN -> master.equals(erasure().master())
+                    ? commit(state.withEndedRebuild(server, failed))
+                    : startOver(state.withCloneToStop(server), failed.text());
         };
     }
 

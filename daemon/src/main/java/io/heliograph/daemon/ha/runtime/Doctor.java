@@ -17,6 +17,7 @@ import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Checklist.Check;
@@ -662,6 +663,9 @@ public final class Doctor {
                     checkDonorAccounts(server, admin);
                 } else {
                     needsHook = true;
+                    if (admin.last().flavor().supportsClone()) {
+                        add(server, Need.REBUILD, State.WARNING, RebuildText.HOOK_INSTEAD_OF_CLONE);
+                    }
                 }
             }
             checkHook(

@@ -179,7 +179,8 @@ public record SettingsApi(
             return outcome;
         }
         return done.with(topology.doctor().check(node.cluster(alias), true).checks().stream()
-                .filter(check -> check.need() == Checklist.Need.REBUILD && check.state() == Checklist.State.MISSING)
+                .filter(check -> check.need() == Checklist.Need.REBUILD
+                        && (check.state() == Checklist.State.MISSING || check.state() == Checklist.State.WARNING))
                 .limit(1)
                 .map(check -> "an automatic rebuild may fail (" + (check.server() == null ? "" : check.server() + ": ")
                         + check.message() + "); run " + Commands.doctor(alias))

@@ -324,6 +324,19 @@ class RebuildScenarioTest extends Scenario {
         heliograph("publish orders db3:3306");
     }
 
+    @Test
+    void when_a_switchover_disconnects_the_backup_of_the_master_then_the_copy_starts_again() {
+        start(three(MARIADB));
+        sim.rebuilds.copyMillis = 8_000;
+        heliograph("rebuild orders db3:3306 --donor db1:3306");
+        expectErasure(last);
+
+        heliograph("switchover orders");
+
+        expect(last, Phase.COMPLETED);
+        assertThat(sim.erasures.count()).isEqualTo(2);
+    }
+
     // ---- errant transactions
 
     @ParameterizedTest

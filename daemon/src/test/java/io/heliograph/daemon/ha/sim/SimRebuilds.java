@@ -58,6 +58,7 @@ final class SimRebuilds {
         long erasedAt = -1;
         long recipientRun;
         long donorRun;
+        long donorClients;
 
         Copy(SimNode.Process process, RebuildJob job, Consumer<CopyResult> done) {
             this.process = process;
@@ -204,6 +205,7 @@ final class SimRebuilds {
             copy.erasedAt = sim.now();
             copy.recipientRun = server.run();
             copy.donorRun = copy.donor.run();
+            copy.donorClients = copy.donor.clientGeneration();
             recordClone(copy, LastClone.State.FAILED);
         }
     }
@@ -217,6 +219,7 @@ final class SimRebuilds {
             copy.end(copy.job.isClone() ? CopyResult.Kind.UNKNOWN : CopyResult.Kind.FAILED, "the connection is lost");
         } else if (!copy.reachesDonor()
                 || copy.donor.run() != copy.donorRun
+                || (!copy.job.isClone() && copy.donor.clientGeneration() != copy.donorClients)
                 || isCopying(copy.donor)
                 || outcome == CopyResult.Kind.FAILED) {
             copy.end(CopyResult.Kind.FAILED, "the donor is lost");

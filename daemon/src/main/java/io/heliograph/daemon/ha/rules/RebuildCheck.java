@@ -138,7 +138,19 @@ public final class RebuildCheck {
             unique = isWitness ? unique.subtract(view.get(other).server().history()) : unique;
         }
         return (recipient.isConnected() ? unique.subtract(unique.of(source.id())) : unique)
-                .union(ErrantTransactions.erasedElsewhere(roles, server, status));
+                .union(ErrantTransactions.erasedElsewhere(roles, server, status))
+                .union(writtenSinceErasure());
+    }
+
+    /** An interrupted clone leaves an empty GTID set. Later writes count from 1 again, so the master may seem to have them. */
+    GtidSet writtenSinceErasure() {
+        ServerStatus status = recipient.server();
+        boolean wasErased = roles.has(server, Flag.INCOMPLETE)
+                && status.originated().contains(status.executed())
+                && facts(server)
+                        .filter(each -> each.lastClone().state() == CopyFacts.LastClone.State.FAILED)
+                        .isPresent();
+        return wasErased ? status.originated() : GtidSet.NONE;
     }
 
     // ---- the recipient

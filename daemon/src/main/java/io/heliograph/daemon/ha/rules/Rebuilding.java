@@ -225,7 +225,10 @@ final class Rebuilding {
                     || state.has(server, Flag.INCOMPLETE)
                     || !now.monotonic().isAfter(since.plus(BLOCKER_TIMEOUT));
             return TRANSIENT_BLOCKERS.contains(blocker.kind()) && mayWait ? await(blocker) : fail(blocker.text());
-        } else if (isAutomatic && (recipient.writable() || !AutoRebuild.covers(cluster, server, check.errant()))) {
+        } else if (isAutomatic
+                && (recipient.writable()
+                        || !AutoRebuild.covers(cluster, server, check.errant())
+                        || !check.writtenSinceErasure().isEmpty())) {
             return commit(AutoRebuild.withoutEvidence(state, server)
                     .withEndedRebuild(server, step(Step.Type.ABORTED, RebuildText.NO_LONGER_AUTOMATIC)));
         }

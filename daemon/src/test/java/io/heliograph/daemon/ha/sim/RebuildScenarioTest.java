@@ -413,6 +413,22 @@ class RebuildScenarioTest extends Scenario {
         assertThat(errant).hasSize(1).matches(unused -> sim.erasures.areSaved(errant));
     }
 
+    @Test
+    void when_a_client_writes_to_a_half_cloned_server_then_that_is_saved_despite_its_old_gtid() {
+        startWithErrantOldMaster(three(MYSQL));
+        rebuild(db1);
+        expectErasure(db1);
+        db1.restart(false);
+        expect(db1, Phase.FAILED);
+        db1.writeAsAdmin(transaction -> {});
+        List<SimServer.Transaction> written = db1.transactions();
+
+        rebuild(db1);
+
+        expectHealth();
+        assertThat(written).hasSize(1).matches(unused -> sim.erasures.areSaved(written));
+    }
+
     // ---- automatically
 
     @ParameterizedTest

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReadinessText {
 
     public static final String RECEIVER_CANNOT_BE_STOPPED = "a receiver cannot be stopped: ";
+    public static final String MAY_CATCH_UP =
+            ". A failover starts if a candidate catches up from its intermediate master";
     public static final String REPARENT_RUNNING = "a switchover or failover is running";
     public static final String NO_CANDIDATE_PREFIX = "no replica can be promoted: ";
     public static final String LOSS_UNKNOWN =

@@ -301,7 +301,8 @@ public record Assessment(
                 Blocker.Kind.POSSIBLE_DATA_LOSS,
                 best,
                 ReadinessText.exceedsMaxDataLoss(
-                        cause, DataLoss.seconds(cluster.policy().maxDataLossMillis())),
+                                cause, DataLoss.seconds(cluster.policy().maxDataLossMillis()))
+                        + (eligible.stream().allMatch(this::isDirectOrDetached) ? "" : ReadinessText.MAY_CATCH_UP),
                 forceFailover(best));
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
  *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
  *       need only be writable. So it is in a strict cluster whose replicas cannot reach each other: readiness does not know that, and the status
  *       must say {@code writes-blocked} afterwards.
+ *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its intermediate master.
  *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own settings.
  *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See {@link
  *       SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
@@ -187,6 +189,7 @@ final class Liveness {
         if (!(sim.status().readiness() instanceof Readiness.Blocked blocked)
                 || !isServed()
                 || sim.cluster().isReparenting()
+                || blocked.blockers().stream().allMatch(each -> each.message().endsWith(ReadinessText.MAY_CATCH_UP))
                 || endsARestrictionWithin(millis)) {
             return;
         }

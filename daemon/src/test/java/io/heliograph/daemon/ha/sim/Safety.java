@@ -561,6 +561,7 @@ final class Safety {
 
             sim.check(
                     execute.guard().term() > 0
+                            || !node.process().holds(execute.guard()) // no statement is sent
                             || known.isDemoting()
                             || (sim.setup.isSelfFencing
                                     && (sim.now() - missedReplicaAt[node.index()] < NOTICE_MILLIS

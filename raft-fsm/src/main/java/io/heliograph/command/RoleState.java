@@ -86,7 +86,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** A lossless failover has replaced it, and nothing suggests that an application was told of a transaction that only it has. */
         NO_ACKNOWLEDGED_LOSS(17),
         /** The process that such a failover replaced has been seen again, still waiting for ACKs. */
-        SEEN_AWAITING_ACKS(18);
+        SEEN_AWAITING_ACKS(18),
+        /** A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept. */
+        BELOW_DONOR(19);
 
         private final int wireId;
 
@@ -133,6 +135,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             Flag.MEMBER,
             Flag.MAY_HAVE_DIVERGED,
             Flag.INCOMPLETE,
+            Flag.BELOW_DONOR,
             Flag.UNVERIFIED,
             Flag.STARTS_WITH_ACKS,
             Flag.DECLARED_STOPPED));

@@ -331,10 +331,19 @@ final class Failover {
                 () -> drain(receiver),
                 () -> drain(donor),
                 () -> checkDonorCanSend(receiver, donor),
+                () -> recordDonor(receiver, donor),
                 () -> Round.run(
                         receiver,
                         new Operation.Repoint(
                                 donor, round.at(receiver).errant(), Operation.Acks.UNCHANGED, true, true)));
+    }
+
+    /** The log learns first that this source is not the operator's choice, so that the server does not keep it if another one is published. */
+    private List<Action> recordDonor(HostPort receiver, HostPort donor) {
+        RoleState roles = cluster.roles();
+        return donor.equals(round.at(receiver).source()) || roles.has(receiver, RoleState.Flag.BELOW_DONOR)
+                ? List.of()
+                : List.of(new Action.CommitRoles(roles.with(receiver, RoleState.Flag.BELOW_DONOR)));
     }
 
     /** MariaDB would skip what the donor has purged, and the candidate would seem to have everything. */

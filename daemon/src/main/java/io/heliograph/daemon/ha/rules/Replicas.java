@@ -179,6 +179,7 @@ public final class Replicas {
                         || reparent.earlierMasters().contains(source)
                         || reparent.semiSync().servers().contains(server));
         return !isOfReparent
+                && !cluster.roles().has(server, RoleState.Flag.BELOW_DONOR)
                 && !cluster.roles().isOutOfService(source)
                 && !cluster.roles().has(source, RoleState.Flag.REPLACED)
                 && !source.equals(cluster.master().address())

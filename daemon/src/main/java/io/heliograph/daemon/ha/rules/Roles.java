@@ -177,6 +177,7 @@ public final class Roles {
                         : next);
         for (HostPort server : maintainedReplicas()) {
             next = withPurgedFlag(withRejoin(next, server), server);
+            next = next.has(server, Flag.REJOIN) ? next : next.without(server, Flag.BELOW_DONOR);
         }
         next = semiSync.withMembers(
                 withResolvedAliases(next),
@@ -701,7 +702,7 @@ public final class Roles {
         if (source == null || source.equals(master)) {
             return source != null;
         }
-        if (!Replicas.mayBeIntermediateMaster(cluster, source, server) || Candidates.isNoPromote(cluster, source)) {
+        if (!Replicas.mayBeIntermediateMaster(cluster, source, server)) {
             return false;
         }
         return view.isReachable(source)

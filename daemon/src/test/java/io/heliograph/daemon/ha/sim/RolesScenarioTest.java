@@ -569,4 +569,22 @@ class RolesScenarioTest extends Scenario {
 
         sim.expect("db1 is fenced", Safety.FENCE_MILLIS, () -> !db1.isWritable());
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_returns_while_a_candidate_fetches_from_a_donor_then_the_candidate_returns_to_the_master(
+            String version) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.pause(last, HOUR);
+        db2.setReceiveLag(1_000);
+        sim.run(3_000);
+        db1.kill();
+        sim.expect("db2 fetches from db3", Liveness.FAILOVER_MILLIS, () -> db2.source() == last);
+
+        db1.restart(true);
+
+        expectMaster(db1);
+        expectCompletion();
+        assertThat(db2.source()).isSameAs(db1);
+    }
 }

@@ -120,7 +120,7 @@ final class EventLoop implements AutoCloseable {
                     perform(effect);
                 }
             }
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) { // the executor would drop an Error silently, and no tick would follow
             LOG.error("The controller failed to handle {}", event.getClass().getSimpleName(), e);
             tickAfter(Duration.ofSeconds(1));
         }
@@ -130,7 +130,7 @@ final class EventLoop implements AutoCloseable {
     private void perform(Effect effect) {
         try {
             environment.accept(effect);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.error("The controller failed to perform {}", effect.getClass().getSimpleName(), e);
         }
     }

@@ -156,6 +156,18 @@ class EventLoopTest {
     }
 
     @Test
+    void when_the_controller_throws_an_error_then_a_tick_follows() throws Exception {
+        script.add(now -> {
+            throw new StackOverflowError();
+        });
+
+        loop.post(LOST);
+
+        assertThat(List.of(events.take(), events.take(), events.take()))
+                .containsExactly(LOST, FOLLOWER, new Event.Tick());
+    }
+
+    @Test
     void when_the_loop_is_closed_then_events_are_dropped_and_a_query_fails_without_a_timeout() {
         loop.close();
         loop.post(LOST);

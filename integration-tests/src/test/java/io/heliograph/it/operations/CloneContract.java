@@ -17,6 +17,7 @@ import io.heliograph.daemon.db.client.Logins;
 import io.heliograph.daemon.db.client.MySqlClone;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.ha.runtime.AdminConnections;
+import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.net.HostPort;
@@ -60,6 +61,7 @@ abstract class CloneContract {
 
     private MySqlServer donor;
     private MySqlServer recipient;
+    private TcpRelay toDonor;
 
     CloneContract(MySqlServer.Release release) {
         this.release = release;
@@ -73,6 +75,7 @@ abstract class CloneContract {
                 .toList());
         donor = servers.get(0);
         recipient = servers.get(1);
+        toDonor = TcpRelay.start(0, address(donor).port());
         for (MySqlServer each : servers) {
             each.run(
                     release.resetBinaryLogs(),
@@ -94,6 +97,7 @@ abstract class CloneContract {
     @AfterEach
     void stop() {
         leader.release(ALIAS);
+        toDonor.close();
         donor.close();
         recipient.close();
     }
@@ -202,7 +206,7 @@ abstract class CloneContract {
 
         try (MySqlClone clone = newClone()) {
             CompletableFuture<CopyResult> result = startSlowly(clone, ids);
-            onRecipient("set global clone_max_data_bandwidth = 0");
+            toDonor.heal();
             Set<LastClone.State> seen = new HashSet<>();
             soon().pollInterval(Duration.ofMillis(10)).until(() -> {
                 leader.copyFacts(ALIAS, address(recipient))
@@ -221,7 +225,8 @@ abstract class CloneContract {
 
     /** Returns once the data is dropped, and adds the clone's id. */
     private CompletableFuture<CopyResult> startSlowly(MySqlClone clone, List<String> ids) {
-        onRecipient("set global clone_max_data_bandwidth = 2");
+        // clone_max_data_bandwidth ignores the first 100 ms, and then sleeps a second at most: enough for all the data
+        toDonor.slow(Duration.ofMillis(10));
         AtomicInteger checks = new AtomicInteger();
         ServerStatus seen = read();
         CompletableFuture<CopyResult> result = CompletableFuture.supplyAsync(
@@ -263,7 +268,7 @@ abstract class CloneContract {
     }
 
     private MySqlClone newClone() {
-        return value(leader.newClone(ALIAS, address(recipient), address(donor)));
+        return value(leader.newClone(ALIAS, address(recipient), new HostPort("127.0.0.1", toDonor.port())));
     }
 
     private ServerStatus read() {

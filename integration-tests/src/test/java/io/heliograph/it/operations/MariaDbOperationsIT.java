@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,5 +36,33 @@ class MariaDbOperationsIT extends RealOperationContract {
                 .as("the session writes to the binary log again")
                 .isNotNull()
                 .isNotEqualTo(before);
+    }
+
+    @Test
+    void when_a_client_can_bypass_read_only_through_nested_roles_then_it_is_named() throws SQLException {
+        RealPair pair = (RealPair) servers;
+        pair.run(
+                1,
+                "set sql_log_bin = 0",
+                "create role dba, deployer",
+                "grant dba to deployer",
+                "grant deployer to " + MariaDbReplicas.APPLICATION);
+        try {
+            assertThat(pair.privilegedUsers())
+                    .as("without the privilege tables")
+                    .isEmpty();
+            pair.administer(1, "grant select on mysql.* to " + MariaDbReplicas.ADMIN);
+            assertThat(pair.privilegedUsers()).doesNotContain(MariaDbReplicas.APPLICATION);
+
+            pair.administer(1, "grant read_only admin on *.* to dba");
+
+            assertThat(pair.privilegedUsers()).contains(MariaDbReplicas.APPLICATION);
+        } finally {
+            pair.run(
+                    1,
+                    "set sql_log_bin = 0",
+                    "drop role dba, deployer",
+                    "revoke select on mysql.* from " + MariaDbReplicas.ADMIN);
+        }
     }
 }

@@ -132,6 +132,14 @@ final class RealPair implements ServerPair {
         }
     }
 
+    /** The users of server 1 that readiness would name while the application is connected. */
+    List<String> privilegedUsers() throws SQLException {
+        try (Connection idle = DriverManager.getConnection(
+                server(1).jdbcUrl(), MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD)) {
+            return leader.privilegedUsers(address(1)).result().orElseThrow();
+        }
+    }
+
     String either(String mariaDb, String mySql) {
         return isMariaDb ? mariaDb : mySql;
     }

@@ -29,6 +29,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MySqlInspector implements AutoCloseable {
 
+    /** {@code information_schema.user_privileges} omits roles. Bit 33 of {@code access} is {@code READ_ONLY ADMIN} (MariaDB, {@code sql/privilege.h}). */
+    private static final String PRIVILEGED_USERS =
+            """
+            with recursive holder (name) as (
+                select user from mysql.global_priv where cast(json_value(priv, '$.access') as unsigned) >> 33 & 1
+                union select m.user from mysql.roles_mapping m join holder h on m.role = h.name)
+            select group_concat(distinct user) from mysql.global_priv
+            where user <> '' and exists (select 1 from holder where name in (user, 'PUBLIC'))""";
+
     private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
 
     private final AdminSession admin;
@@ -178,8 +187,8 @@ public final class MySqlInspector implements AutoCloseable {
 
     /**
      * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. Each is {@code USER@HOST (connection ID)}.
-     * Replicas, and connections that have been idle for five minutes, are ignored. Finds
-     * none unless this node's user may read the privilege tables.
+     * A user counts if it has the privilege through any role, or through {@code PUBLIC}. Replicas, and connections that have been idle for five
+     * minutes, are ignored. Finds none unless this node's user may read the privilege tables.
      *
      * @param sampling for how long the server samples its process list; heartbeat tools connect only briefly, once a second
      */
@@ -189,8 +198,8 @@ public final class MySqlInspector implements AutoCloseable {
         }
         admin.run("begin not atomic declare finish datetime(3) default sysdate(3) + interval "
                 + sampling.toMillis() * 1000 + " microsecond;"
-                + " set @found = '', @users = (select group_concat(distinct substring_index(substr(grantee, 2), '''@', 1))"
-                + " from information_schema.user_privileges where replace(privilege_type, '_', ' ') = 'READ ONLY ADMIN');"
+                + " declare continue handler for 1142 begin end;" // the privilege tables cannot be read
+                + " set @found = '', @users = ''; set @users = (" + PRIVILEGED_USERS + ");"
                 + " while @users <> '' and sysdate(3) < finish do"
                 + " set @found = concat_ws('|', @found, (select group_concat(user, '@', host, ' (connection ', id, ')'"
                 + " separator '|') from information_schema.processlist"

@@ -155,7 +155,7 @@ public final class ReadinessText {
 
     public static String privilegedUsers(List<String> users, HostPort master) {
         return "read_only would not fence " + master + ", because these connected users can write despite it: "
-                + String.join(", ", users) + "; revoke READ ONLY ADMIN from them";
+                + String.join(", ", users) + "; revoke READ ONLY ADMIN from them, and from their roles";
     }
 
     public static String priceOfSelfFencing(long seconds) {

@@ -66,10 +66,12 @@ public record Monitoring(
 
     /** Sorts and removes duplicates, so that every node encodes the same bytes. */
     static List<HostPort> sorted(List<HostPort> servers) {
-        return servers.stream()
-                .distinct()
-                .sorted(Comparator.comparing(HostPort::toString))
-                .toList();
+        return servers.size() < 2
+                ? List.copyOf(servers)
+                : servers.stream()
+                        .distinct()
+                        .sorted(Comparator.comparing(HostPort::toString))
+                        .toList();
     }
 
     public Monitoring withKnown(List<HostPort> nextEligible, List<KnownServer> nextKnown) {

@@ -1,6 +1,7 @@
 package io.heliograph.command;
 
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -163,8 +164,13 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
 
     /** The servers that have this flag; sorted. */
     public List<HostPort> all(Flag flag) {
-        return Monitoring.sorted(
-                servers.keySet().stream().filter(server -> has(server, flag)).toList());
+        List<HostPort> flagged = new ArrayList<>();
+        servers.forEach((server, entry) -> {
+            if (entry.flags().contains(flag)) {
+                flagged.add(server);
+            }
+        });
+        return Monitoring.sorted(flagged);
     }
 
     /** The semi-sync set; sorted. */

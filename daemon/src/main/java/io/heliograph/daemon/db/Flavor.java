@@ -19,8 +19,6 @@ import java.util.regex.Pattern;
  */
 public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
-    private static final Pattern VERSION = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})");
-
     private static final Pattern PATCH = Pattern.compile("\\d+\\.\\d+\\.(\\d{1,9})");
 
     /** Counts the statements that change accounts, including replicated ones. Needs no privilege. */
@@ -61,10 +59,20 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     }
 
     private static int[] numbers(String version) {
-        Matcher found = VERSION.matcher(version);
-        return found.lookingAt()
-                ? new int[] {Integer.parseInt(found.group(1)), Integer.parseInt(found.group(2))}
+        int dot = endOfNumber(version, 0);
+        int end = dot > 0 && version.startsWith(".", dot) ? endOfNumber(version, dot + 1) : 0;
+        return end > dot + 1
+                ? new int[] {Integer.parseInt(version, 0, dot, 10), Integer.parseInt(version, dot + 1, end, 10)}
                 : new int[0];
+    }
+
+    /** The index after up to nine digits. Not a regular expression, because the rules ask for versions in every round. */
+    private static int endOfNumber(String text, int start) {
+        int end = start;
+        while (end < Math.min(text.length(), start + 9) && text.charAt(end) >= '0' && text.charAt(end) <= '9') {
+            end++;
+        }
+        return end;
     }
 
     /** The oldest version that can be reparented, if this one is older. */

@@ -105,11 +105,20 @@ public final class GtidSet {
 
     /** The transactions that originated on the server with this id. */
     public GtidSet of(String id) {
-        Map<String, List<long[]>> some = new HashMap<>(origins());
-        // MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id
-        some.keySet()
-                .removeIf(origin -> !origin.equals(id) && !origin.startsWith(id + ":") && !origin.endsWith("-" + id));
+        Map<String, List<long[]>> some = new HashMap<>();
+        origins().forEach((origin, intervals) -> {
+            if (isOriginOf(origin, id)) {
+                some.put(origin, intervals);
+            }
+        });
         return new GtidSet(some, null);
+    }
+
+    /** MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id. */
+    private static boolean isOriginOf(String origin, String id) {
+        return origin.equals(id)
+                || (origin.startsWith(id) && origin.startsWith(":", id.length()))
+                || (origin.endsWith(id) && origin.startsWith("-", origin.length() - id.length() - 1));
     }
 
     /** Removes each MariaDB origin whose last sequence number is below that of {@code position} in the same domain. */
@@ -221,11 +230,14 @@ public final class GtidSet {
 
     /** Whether the other set is a subset of this one, like MySQL's {@code GTID_SUBSET(other, this)}. */
     public boolean contains(GtidSet other) {
-        return other.subtract(this).isEmpty();
+        return other.isEmpty() || other.subtract(this).isEmpty();
     }
 
     /** The transactions that are in this set but not in the other one, like MySQL's {@code GTID_SUBTRACT}. */
     public GtidSet subtract(GtidSet other) {
+        if (isEmpty()) {
+            return NONE;
+        }
         Map<String, List<long[]>> rest = new HashMap<>();
         Map<String, List<long[]>> theirs = other.all.origins();
         origins().forEach((origin, intervals) -> {

@@ -29,10 +29,17 @@ public final class Hooks {
     /** A hook that blocks a failover runs again after this time. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
+    private static final Duration SLOW_HOOK = Duration.ofSeconds(5);
+
     /**
      * @param failure empty if the hook succeeded
      */
-    private record Result(Action.RunHook run, String failure, Moment ended) {}
+    private record Result(Action.RunHook run, String failure, Moment started, Moment ended) {
+        /** Whether a forced failover would wait noticeably for another run, only to ignore its failure. */
+        boolean wasSlow() {
+            return ended.isAfter(started.plus(SLOW_HOOK));
+        }
+    }
 
     private final Set<Hook> configured;
     private final Map<Hook, Result> results = new EnumMap<>(Hook.class);
@@ -48,7 +55,7 @@ public final class Hooks {
      * @return the text for the timeline; empty if the previous run ended in the same way
      */
     public Optional<String> completed(Action.RunHook run, Sample<String> failure) {
-        Result previous = results.put(run.hook(), new Result(run, failure.value(), failure.received()));
+        Result previous = results.put(run.hook(), new Result(run, failure.value(), failure.sent(), failure.received()));
         if (previous != null && previous.failure.equals(failure.value())) {
             return Optional.empty();
         }
@@ -156,7 +163,10 @@ public final class Hooks {
         actions.add(new Action.Wait(new Blocker(
                 Blocker.Kind.HOOK_VETO,
                 null,
-                TimelineText.hookFailed(run.hook(), result.failure),
+                TimelineText.hookFailed(run.hook(), result.failure)
+                        + (result.wasSlow()
+                                ? TimelineText.forceWaitsForHook(Commands.failoverWithoutHooks(alias, candidate))
+                                : ""),
                 Commands.forceFailover(alias, candidate))));
         if (round.now().monotonic().isAfter(result.ended.plus(RETRY_INTERVAL))) {
             actions.add(run);

@@ -210,6 +210,7 @@ class HookScenarioTest extends Scenario {
         db1.kill();
         expectCommand("failover orders --candidate db2:3306 --force");
         assertThat(sim.writable()).isEmpty();
+        assertThat(sim.status().message().contains("--skip-hooks runs no hook")).isEqualTo(behaviour == HANGS);
 
         runShownCommand();
 

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -190,6 +191,27 @@ abstract class ProtectionContract {
         killMasterAndExpect(2, "failover with one of two replicas dead");
         servers.startAgain(3);
         awaitProtectionBy(3);
+    }
+
+    /** On MariaDB, each commit that begins to wait moves the GTID position. */
+    @Test
+    void when_further_commits_join_those_that_wait_then_the_condition_stays() throws Exception {
+        start();
+        heliograph("cluster configure orders --strict");
+        servers.run(2, "stop replica");
+        servers.run(3, "stop replica");
+        eventually("the condition", () -> assertThat(conditions()).contains("writes-blocked"));
+
+        for (int row = -1; row > -4; row--) {
+            String insert = "insert into numbers values (" + row + ")";
+            new Thread(new FutureTask<>(() -> {
+                        servers.run(1, insert);
+                        return true;
+                    }))
+                    .start();
+            always("the condition", Duration.ofSeconds(2), () -> assertThat(conditions())
+                    .contains("writes-blocked"));
+        }
     }
 
     @Test

@@ -369,24 +369,27 @@ public final class DatabaseProbe implements AutoCloseable {
                 .thenApply(ServerSession::new);
     }
 
-    /** Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is idle. */
+    /** Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is idle, or commits wait for ACKs. */
     private CompletableFuture<ServerStatus> addBlockedWrites(
             HostPort server, SqlConnection connection, ServerStatus status) {
         long now = System.nanoTime();
         Idle known = idle.get(server);
-        if (!isMySql
-                || !status.isWritable()
-                || known == null
-                || !known.position().equals(status.position())) {
+        boolean hasMoved = known == null || !known.position().equals(status.position());
+        // MariaDB's position also moves with each commit that begins to wait for its ACK
+        if (!isMySql || !status.isWritable() || known == null || (hasMoved && status.waitingCommits() == 0)) {
             idle.put(server, new Idle(status.position(), now, null));
             return CompletableFuture.completedFuture(status);
         }
         if (known.blockedWrites() == null && now - known.checkedNanos() < IDLE_THRESHOLD.toNanos()) {
+            idle.put(server, new Idle(status.position(), known.checkedNanos(), null));
             return CompletableFuture.completedFuture(status);
         }
         return StatusQueries.blockedWrites(connection).handle((found, failure) -> {
-            BlockedWrites blockedWrites = failure == null ? found.orElse(null) : known.blockedWrites();
-            idle.put(server, new Idle(known.position(), now, blockedWrites));
+            BlockedWrites blockedWrites = failure == null
+                    ? found.filter(each -> !hasMoved || each.cause() == BlockedWrites.Cause.SEMI_SYNC_ACK)
+                            .orElse(null)
+                    : known.blockedWrites();
+            idle.put(server, new Idle(status.position(), now, blockedWrites));
             return status.with(blockedWrites);
         });
     }

@@ -392,11 +392,20 @@ public final class Candidates {
         faults.forEach(fault -> blockers.add(fault.blocker()));
         blockers.addAll(restrictionsOfRequest(server));
         blockers.removeIf(blocker -> isOverridden(blocker.kind(), server));
-        boolean isIntentional = faults.isEmpty() || cluster.isInMaintenance(server, millis);
+        boolean isIntentional =
+                faults.isEmpty() || (cluster.isInMaintenance(server, millis) && !areAcksAwaited(server));
         return new Candidate(
                 server,
                 List.copyOf(blockers),
                 isIntentional ? Condition.NONE : faults.get(0).condition());
+    }
+
+    /** Whether the master's commits hang, and this server could acknowledge them. */
+    private boolean areAcksAwaited(HostPort server) {
+        ServerStatus.BlockedWrites blocked = masterProbe.server().blockedWrites();
+        return blocked != null
+                && blocked.cause() == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK
+                && cluster.policy().semiSync().servers().contains(server);
     }
 
     private boolean isOverridden(Kind blocker, HostPort server) {

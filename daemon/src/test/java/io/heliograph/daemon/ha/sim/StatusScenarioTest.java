@@ -216,4 +216,17 @@ class StatusScenarioTest extends Scenario {
         assertThat(ready().warnings())
                 .anyMatch(warning -> warning.startsWith(last.address() + " sends ACKs, but lags"));
     }
+
+    @Test
+    void when_writes_wait_for_a_replica_in_maintenance_then_its_fault_is_shown() {
+        start(Setup.semiSync(MYSQL, 3).strict());
+        db2.kill();
+        sim.operator.pause(last, HOUR);
+        sim.run(5_000);
+
+        last.stopReplication();
+
+        sim.expect("the condition", 15_000, () -> sim.status().has(Condition.WRITES_BLOCKED));
+        sim.expect("its cause", 3_000, () -> Warnings.hasCondition(sim.status(), last));
+    }
 }

@@ -280,6 +280,16 @@ public record SettingsApi(
                     server + " responds; to take it out of the semi-sync set, run heliograph maintenance " + server
                             + " --for 1h");
         }
+        if (probe(
+                        alias,
+                        cluster.monitoring().orElseThrow().kind(),
+                        List.of(cluster.master().address()))
+                .stream()
+                .allMatch(ProbeResult::isDown)) {
+            throw HttpProblem.conflict("the master does not respond, so " + server
+                    + " cannot leave the semi-sync set: it may have the only copy of a write; start one of the two, or see heliograph cluster show "
+                    + alias);
+        }
         return write(request, alias, () -> service.append(new Command.DeclareStopped(alias, server)));
     }
 

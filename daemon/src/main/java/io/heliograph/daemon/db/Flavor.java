@@ -80,6 +80,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     // ---- behaviour
 
+    /** Whether a replica can be made to apply transactions that have its own {@code server_id}, without a restart. */
+    public abstract boolean canReplicateOwnTransactions();
+
     /** Whether privileged clients can write despite the {@link #readOnlyVariable}. */
     public abstract boolean canBypassReadOnly();
 

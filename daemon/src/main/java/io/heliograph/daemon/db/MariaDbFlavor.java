@@ -35,6 +35,11 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public boolean canReplicateOwnTransactions() {
+        return true;
+    }
+
+    @Override
     public boolean canBypassReadOnly() {
         return true;
     }

@@ -42,6 +42,11 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public boolean canReplicateOwnTransactions() {
+        return false;
+    }
+
+    @Override
     public boolean canBypassReadOnly() {
         return false;
     }

@@ -12,7 +12,18 @@ public final class Advice {
 
     /** For a server without a source that can rejoin. */
     public static String rejoin(String alias, HostPort server) {
-        return "rejoin it; or remove it with " + Commands.configure(alias, "--remove-server " + server);
+        return "rejoin it, after giving it a new server_id if it is a MySQL server from a backup; or remove it with "
+                + Commands.configure(alias, "--remove-server " + server);
+    }
+
+    /** For a server that has neither a source nor a transaction. */
+    public static String fill(String alias, HostPort server) {
+        return "it has no transactions; fill it with " + Commands.rebuild(alias, server);
+    }
+
+    /** After the operator has aborted a rebuild. */
+    public static String repeatRebuild(String alias, HostPort server) {
+        return "run " + Commands.rebuild(alias, server);
     }
 
     /** For a read-only master that has lost transactions which this server has. */

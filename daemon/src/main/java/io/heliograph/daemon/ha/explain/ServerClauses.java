@@ -91,7 +91,12 @@ public final class ServerClauses {
 
     public static String errantWithRemedy(GtidSet errant) {
         return "has errant transactions: " + errant
-                + "; if they do not matter, commit empty transactions with these GTIDs on the master";
+                + " (on MySQL, if they do not matter, you can commit empty transactions with these GTIDs on the master)";
+    }
+
+    public static String wouldSkipOwnTransactions(GtidSet own) {
+        return "lacks " + own.sizeText()
+                + " of its own, which it would skip as a replica; give it a new server_id, delete its auto.cnf, and restart it";
     }
 
     public static String skippedOwnTransactions(long count, GtidSet skipped) {

@@ -63,9 +63,13 @@ public final class RejoinCheck {
         GtidSet errant = status.retrieved()
                 .subtract(view.get(master).server().executed())
                 .union(ErrantTransactions.erasedElsewhere(cluster.roles(), server, status));
-        return errant.isEmpty()
+        if (!errant.isEmpty()) {
+            return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
+        }
+        GtidSet own = view.get(master).server().executed().of(status.id()).subtract(status.executed());
+        return own.isEmpty() || status.flavor().canReplicateOwnTransactions()
                 ? Optional.empty()
-                : blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
+                : blocker(Kind.DUPLICATE_SERVER_ID, server, ServerClauses.wouldSkipOwnTransactions(own));
     }
 
     private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {

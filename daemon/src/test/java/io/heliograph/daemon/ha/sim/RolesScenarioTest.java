@@ -587,4 +587,23 @@ class RolesScenarioTest extends Scenario {
         expectCompletion();
         assertThat(db2.source()).isSameAs(db1);
     }
+
+    @Test
+    void when_a_restored_mysql_server_lacks_its_own_transactions_then_rejoin_refuses_it() {
+        start(Setup.semiSync(MYSQL, 3));
+        SimServer.Backup backup = db1.backUp();
+        sim.run(1_000);
+        heliograph("switchover orders --candidate db2:3306");
+        expectCompletion();
+        sim.run(5_000);
+
+        db1.restore(backup);
+        db1.changeSource(null);
+        sim.run(3_000);
+        sim.operator.run("heliograph acknowledge orders --server db1:3306");
+        sim.run(1_000);
+
+        assertThat(sim.operator.run("heliograph rejoin orders db1:3306")).isFalse();
+        assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.DUPLICATE_SERVER_ID);
+    }
 }

@@ -73,8 +73,8 @@ public sealed interface Operation<T> {
      * Changes the settings of a replica. If its receiver runs, restarts it, so that they take effect, and starts it again even if a
      * statement fails. Starts no thread that was stopped before.
      *
-     * @param setsTimeouts whether to shorten a long net timeout, and to set the heartbeat period and the retry interval and count. MariaDB
-     *     discards its relay log for that, so the operation fails unless the applier drains it within three seconds
+     * @param setsTimeouts whether to shorten a long net timeout, and to set the heartbeat period and the retry interval and count; also the
+     *     password, if the replication user is denied. MariaDB discards its relay log for that, so the operation fails unless the applier drains it within three seconds
      */
     record ConfigureReplica(Acks acks, boolean setsTimeouts) implements Operation<Boolean> {}
 

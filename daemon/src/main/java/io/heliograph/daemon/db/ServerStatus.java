@@ -469,7 +469,15 @@ public record ServerStatus(
 
     /** Whether setting its timeouts stops its applier, and discards its relay log. */
     public boolean mustDrainForTimeouts() {
-        return !flavor().changesOptionsWhileApplying() && needsTimeoutOptions();
+        return !flavor().changesOptionsWhileApplying() && (needsTimeoutOptions() || isLoginDenied());
+    }
+
+    /** Whether its receiver keeps trying to connect with a login that its source rejects. */
+    public boolean isLoginDenied() {
+        return sources.size() == 1
+                && sources.get(0).isStarted()
+                && !sources.get(0).isReceiving()
+                && sources.get(0).error().contains("(error 1045)");
     }
 
     /** Whether it keeps its relay log if its receiver is stopped and started. */

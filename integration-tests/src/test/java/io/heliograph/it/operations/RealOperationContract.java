@@ -1,6 +1,7 @@
 package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
@@ -84,6 +85,18 @@ abstract class RealOperationContract extends OperationContract {
                 .isEqualTo(State.ERROR);
         assertThat(servers.readReportsLostLock(2)).isTrue();
         succeed(2, PROMOTE);
+    }
+
+    @Test
+    void when_a_replica_has_an_old_password_of_the_replication_user_then_it_gets_the_current_one() {
+        changeSource(2, "%s_password = 'outdated'");
+        real().run(2, real().either("start slave", "start replica"));
+        await().until(() -> real().read(2).isLoginDenied());
+
+        succeed(2, new Operation.ConfigureReplica(Operation.Acks.UNCHANGED, true));
+
+        await().until(() -> real().read(2).sources().get(0).isReceiving());
+        assertThat(real().read(2).isReplicating()).isTrue();
     }
 
     @Test

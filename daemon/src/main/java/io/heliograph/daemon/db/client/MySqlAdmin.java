@@ -338,7 +338,7 @@ public final class MySqlAdmin implements AutoCloseable {
             admin.set(assignments);
             return;
         }
-        boolean setsOptions = replica.setsTimeouts() && admin.last().needsTimeoutOptions();
+        List<String> options = replica.setsTimeouts() ? outdatedSourceOptions() : List.of();
         boolean stopsApplier = replica.setsTimeouts() && admin.last().mustDrainForTimeouts();
         stopReceiver(true);
         admin.ignoreGuard(); // a pause must not leave the receiver stopped; a reparent ends this connection
@@ -349,8 +349,8 @@ public final class MySqlAdmin implements AutoCloseable {
                     stopReplication(admin);
                 }
                 admin.set(assignments);
-                if (setsOptions) {
-                    admin.change(admin.flavor().changeSource(settings().timeoutOptions(), ""));
+                if (!options.isEmpty()) {
+                    admin.change(admin.flavor().changeSource(options, ""));
                 }
             } finally {
                 start(true, stopsApplier);
@@ -359,6 +359,24 @@ public final class MySqlAdmin implements AutoCloseable {
         } catch (NotSent e) {
             throw new IOException(e.getMessage(), e); // earlier statements were sent
         }
+    }
+
+    /** A replica that logs in as another user than this node's keeps its password, which is the operator's. */
+    private List<String> outdatedSourceOptions() throws ServerError, IOException {
+        List<String> options =
+                new ArrayList<>(admin.last().needsTimeoutOptions() ? settings().timeoutOptions() : List.of());
+        ReplicationLogin login = replication.get();
+        if (login != null && admin.last().isLoginDenied() && login.user().equals(sourceUser())) {
+            options.add(SourceOptions.password(admin.flavor(), login));
+        }
+        return options;
+    }
+
+    private String sourceUser() throws ServerError, IOException {
+        return admin.run("show " + admin.flavor().replicaKeyword() + " status").stream()
+                .map(row -> row.getOrDefault("Source_User", row.getOrDefault("Master_User", "")))
+                .findFirst()
+                .orElse("");
     }
 
     private void awaitDrained() throws ServerError, IOException {

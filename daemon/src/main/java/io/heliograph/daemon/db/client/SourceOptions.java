@@ -34,9 +34,13 @@ final class SourceOptions {
         }
         List<String> options = new ArrayList<>(address(flavor, source));
         options.add(flavor.sourceOption("user") + " = '" + quoted(login.user()) + "'");
-        options.add(flavor.sourceOption("password") + " = '" + quoted(login.password()) + "'");
+        options.add(password(flavor, login));
         options.addAll(flavor.loginOptions(hasTls));
         return options;
+    }
+
+    static String password(Flavor flavor, ReplicationLogin login) {
+        return flavor.sourceOption("password") + " = '" + quoted(login.password()) + "'";
     }
 
     /** What a server without a source gets: a replica's options or, if none are known, TLS if this node uses it. */

@@ -555,7 +555,7 @@ public final class Roles {
                 .orElse(List.of());
     }
 
-    /** The change that a replica's ACKs and timeouts need; empty if they are correct, or cannot be changed now. */
+    /** The change that a replica's ACKs, timeouts and password need; empty if they are correct, or cannot be changed now. */
     private Optional<Operation.ConfigureReplica> reconfiguration(RoleState current, HostPort server) {
         ProbeResult replica = at(server);
         ServerStatus status = replica.server();
@@ -576,7 +576,7 @@ public final class Roles {
         boolean setsTimeouts = ownsSettings(server)
                 && (replica.receiving() || view.isReachable(replica.source()))
                 && status.canSetTimeouts()
-                && status.hasSlowTimeouts()
+                && (status.hasSlowTimeouts() || status.isLoginDenied())
                 && semiSync.canSpare(current, server);
         return Optional.of(new Operation.ConfigureReplica(changesAcks ? wanted : Acks.UNCHANGED, setsTimeouts))
                 .filter(change ->

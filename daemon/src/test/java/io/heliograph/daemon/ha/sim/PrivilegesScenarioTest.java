@@ -102,4 +102,18 @@ class PrivilegesScenarioTest extends Scenario {
 
         sim.expect("it is ready", RECHECK_MILLIS, () -> sim.status().readiness() instanceof Readiness.Ready);
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_last_replica_was_repointed_with_an_old_password_then_it_gets_the_new_one_and_writes_resume(
+            String version) {
+        start(Setup.semiSync(version, 3).strict());
+        sim.operator.prefer(db2);
+        last.hasOldPassword = true;
+
+        db1.kill();
+
+        expectMaster(db2, 20_000);
+        expectProtectionBy(last);
+    }
 }

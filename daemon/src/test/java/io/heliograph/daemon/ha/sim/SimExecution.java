@@ -250,6 +250,9 @@ public final class SimExecution<T> {
                 server.setConnectRetry(1_000);
             });
         }
+        if (replica.setsTimeouts() && server.status().isLoginDenied()) {
+            add("set the password", () -> server.hasOldPassword = false);
+        }
         add("start replica", () -> startThreads(true, stopsApplier));
     }
 

@@ -122,6 +122,10 @@ public final class SimServer {
     private long purgedAt;
     private boolean listsBinaryLogs = true;
     private boolean acceptsReplicationLogin = true;
+
+    /** Whether its source options have an earlier password of the replication user. */
+    boolean hasOldPassword;
+
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_IDS];
     private final Map<String, EventState> events = new TreeMap<>();
@@ -425,7 +429,7 @@ public final class SimServer {
             failToConnect("Too many connections");
             return;
         }
-        if (!from.acceptsReplicationLogin) {
+        if (!from.acceptsReplicationLogin || hasOldPassword) {
             failToConnect("Access denied (error 1045)");
             return;
         }

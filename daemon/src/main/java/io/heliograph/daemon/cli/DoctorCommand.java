@@ -60,6 +60,12 @@ final class DoctorCommand extends ClientCommand {
     String server;
 
     @Option(
+            names = "--new-server",
+            description =
+                    "With --sql: print the nodes' accounts and the plugins for a server that does not replicate yet.")
+    boolean newServer;
+
+    @Option(
             names = "--passwords",
             paramLabel = "DIRECTORY",
             description =
@@ -93,6 +99,9 @@ final class DoctorCommand extends ClientCommand {
                         "--account-host: '" + host + "' is not a host, a pattern or a network with a netmask");
             }
         }
+        if (newServer && (!sql || server != null)) {
+            throw CliException.usage(sql ? "give either --server or --new-server" : "--new-server needs --sql");
+        }
         if (sql && cnf) {
             throw CliException.usage("give either --sql or --cnf");
         }
@@ -108,6 +117,9 @@ final class DoctorCommand extends ClientCommand {
         if (!sql && !cnf) {
             print(checklist, () -> printChecks(checklist));
             return checklist.path("ok").asBoolean() ? ExitCodes.DONE : ExitCodes.REFUSED;
+        }
+        if (newServer) {
+            return printSql("the new server", checklist.path("newServer"));
         }
         String master = checklist.path("master").asText();
         String address = named == null ? master : named;
@@ -178,7 +190,8 @@ final class DoctorCommand extends ClientCommand {
     private int printSql(String address, JsonNode remedy) {
         SetupScript script =
                 new SetupScript(remedy, alias, users, accountHosts, name -> Files.exists(passwordFile(name)));
-        List<String> statements = script.statements(this::password);
+        List<String> statements =
+                newServer ? script.statementsForNewServer(this::password) : script.statements(this::password);
         statements.forEach(each -> out().println(each + ";"));
         if (!script.accounts().isEmpty()) {
             console().printNote("accounts: " + String.join(", ", script.accounts()));

@@ -71,6 +71,13 @@ final class SetupScript {
             set session sql_mode = if(concat(@@global.read_only) in ('0', 'OFF') and not exists (select 1 from information_schema.processlist \
             where command = 'Slave_IO' or state = 'Waiting for source to send event'), '', 'run this on the writable master')""";
 
+    /** Ends the script in the same way on a server that has a source or a replica. */
+    private static final String NEW_SERVER_ONLY =
+            """
+            set session sql_mode = if(not exists (select 1 from information_schema.processlist \
+            where command in ('Slave_IO', 'Binlog Dump', 'Binlog Dump GTID') or state = 'Waiting for source to send event'), \
+            '', 'run this on a server that neither replicates nor has replicas')""";
+
     /**
      * Reads the {@code REQUIRE} clause of the account itself, or else the strictest of its user; by length, the types sort as none,
      * {@code ANY}, {@code X509}, {@code SPECIFIED}. The master looks it up, because a node may be unable to, or may lie.
@@ -82,6 +89,11 @@ final class SetupScript {
             if(length(x509_issuer), concat('issuer ', quote(x509_issuer)), null), \
             if(length(ssl_cipher), concat('cipher ', quote(ssl_cipher)), null)) end from mysql.user where user = %s \
             order by host = %s desc, length(ssl_type) desc, length(x509_subject) > 0 desc, length(x509_issuer) > 0 desc, host limit 1)""";
+
+    private static final String SUSPEND_SUPER_READ_ONLY =
+            "set @super_read_only = @@global.super_read_only, global super_read_only = 0";
+
+    private static final String RESTORE_SUPER_READ_ONLY = "set global super_read_only = @super_read_only";
 
     private record Account(String user, String host, String passwordFile) {
 
@@ -192,10 +204,34 @@ final class SetupScript {
         if (!grants.isEmpty()) {
             sql.addAll(List.of("set names utf8mb4", MASTER_ONLY));
         }
+        addAccounts(sql, passwords);
+        addSettings(sql);
+        return sql;
+    }
+
+    /** As {@link #statements}, for the checklist's {@code newServer}. Nothing is written to the binary log, so the server stays empty. */
+    List<String> statementsForNewServer(UnaryOperator<String> passwords) {
+        List<String> sql = new ArrayList<>(List.of("set names utf8mb4", NEW_SERVER_ONLY, "set sql_log_bin = 0"));
+        boolean hasSuperReadOnly = needs.path("hasSuperReadOnly").asBoolean();
+        if (hasSuperReadOnly) {
+            sql.add(SUSPEND_SUPER_READ_ONLY);
+        }
+        addAccounts(sql, passwords);
+        if (hasSuperReadOnly) {
+            sql.add(RESTORE_SUPER_READ_ONLY);
+        }
+        addSettings(sql);
+        return sql;
+    }
+
+    private void addAccounts(List<String> sql, UnaryOperator<String> passwords) {
         grants.forEach((account, privileges) -> {
             addAccount(sql, account, passwords.apply(account.passwordFile()));
             addGrants(sql, account, privileges);
         });
+    }
+
+    private void addSettings(List<String> sql) {
         List<String> plugins = ApiClient.strings(needs.path("semiSyncPlugins"));
         boolean needsClone = needs.path("clonePlugin").asBoolean();
         if (!plugins.isEmpty() || needsClone) {
@@ -208,7 +244,6 @@ final class SetupScript {
         if (needs.path("syncBinlog").asBoolean()) {
             sql.add("set global sync_binlog = 1");
         }
-        return sql;
     }
 
     /**
@@ -239,7 +274,7 @@ final class SetupScript {
 
     /** {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused under {@code super_read_only}; {@code read_only} stays on. */
     private static void addPlugins(List<String> sql, List<String> sides, boolean needsClone) {
-        sql.add("set @super_read_only = @@global.super_read_only, global super_read_only = 0");
+        sql.add(SUSPEND_SUPER_READ_ONLY);
         for (String side : sides) {
             String names = side.matches("source|master") ? "source|master" : "replica|slave";
             addPlugin(
@@ -251,7 +286,7 @@ final class SetupScript {
         if (needsClone) {
             addPlugin(sql, "^clone$", "clone", "mysql_clone");
         }
-        sql.add("set global super_read_only = @super_read_only");
+        sql.add(RESTORE_SUPER_READ_ONLY);
     }
 
     private static void addPlugin(List<String> sql, String unlessLoaded, String name, String library) {

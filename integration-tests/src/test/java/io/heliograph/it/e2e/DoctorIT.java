@@ -305,6 +305,7 @@ class DoctorIT {
                 client.run(server, statements);
             }
             awaitNothingMissing();
+            assertNewServerGetsItsAccounts(client);
 
             client.run(
                     1,
@@ -358,6 +359,39 @@ class DoctorIT {
                 "--user=o'monitor",
                 "--user=orders_admin",
                 "--user=repl");
+    }
+
+    /** Server 3 stands in for a new one: it stops replicating, and loses the admin account. */
+    private void assertNewServerGetsItsAccounts(Client client) throws Exception {
+        CliResult result = cli(
+                "doctor",
+                "orders",
+                "--sql",
+                "--new-server",
+                "--passwords=" + passwords,
+                "--user=o'monitor",
+                "--user=orders_admin");
+        assertThat(result.exitCode()).as(result.stderr()).isZero();
+        String[] statements = result.stdout().lines().toArray(String[]::new);
+        for (int server = 1; server <= 2; server++) {
+            int listed = server;
+            assertThatThrownBy(() -> client.run(listed, statements))
+                    .hasMessageContaining("neither replicates nor has replicas");
+        }
+        // MariaDB ignores the comments for MySQL 8
+        client.run(
+                3,
+                "stop replica",
+                "set sql_log_bin = 0 /*!80000 , global super_read_only = 0 */",
+                "drop user orders_admin@'127.0.0.1'",
+                "set sql_log_bin = 1 /*!80000 , global super_read_only = 1 */");
+        assertThat(checklist().findValuesAsText("state")).contains("missing");
+
+        client.run(3, statements);
+        client.run(3, statements);
+
+        client.run(3, "start replica");
+        awaitNothingMissing();
     }
 
     private String[] sql(String server) {

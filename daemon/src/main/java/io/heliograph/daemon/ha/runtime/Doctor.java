@@ -193,6 +193,9 @@ public final class Doctor {
         private final Map<HostPort, Needs> needs = new HashMap<>();
         private final Map<HostPort, OptionFile> optionFiles = new HashMap<>();
 
+        private final Needs newServer = new Needs();
+        private boolean hasSuperReadOnly;
+
         Examination(RegisteredCluster cluster, LoginCheck.Rebuilds rebuilds) {
             this.rebuilds = rebuilds;
             this.cluster = cluster;
@@ -212,6 +215,7 @@ public final class Doctor {
                     checkReplicationUser(connections);
                     checkSettings(connections);
                     checkOperations(connections);
+                    describeNewServer(connections);
                     if (rebuilds != LoginCheck.Rebuilds.NEVER) {
                         checkRebuild(connections);
                     }
@@ -222,6 +226,7 @@ public final class Doctor {
                         : "the node that responded has no login";
                 add(null, Need.SWITCHOVER, State.UNKNOWN, "the servers were not checked: " + cause);
                 servers.forEach(server -> needs(server).gaps.add(cause));
+                newServer.gaps.add(cause);
             }
             checks.sort(Comparator.comparingInt(
                             (Check check) -> check.server() == null ? servers.size() : servers.indexOf(check.server()))
@@ -233,7 +238,9 @@ public final class Doctor {
                                     server,
                                     needs(server).result(),
                                     optionFiles.getOrDefault(server, OptionFile.UNKNOWN)))
-                            .toList());
+                            .toList(),
+                    newServer.result(),
+                    hasSuperReadOnly);
         }
 
         private void add(@Nullable HostPort server, Need need, State state, String message) {
@@ -266,6 +273,7 @@ public final class Doctor {
                 return;
             }
             needs(master).gaps.add(problem);
+            newServer.gaps.add(problem);
         }
 
         private static Outcome<LoginCheck> login(Logins node, User user, HostPort server) {
@@ -559,6 +567,56 @@ public final class Doctor {
                                     SourceTls.of(connections.get(replica).last()))))
                     .orElse(Outcome.failed(
                             Outcome.State.NOT_SENT, "that needs a writable master and a replica, with GTIDs"));
+        }
+
+        // ---- a server that does not replicate
+
+        /** As in {@link #repair}, the users and privileges are this node's own, and the master names the hosts. A copy brings all other accounts. */
+        private void describeNewServer(PreflightServers connections) {
+            Logins own = nodes.get(self);
+            ServerStatus source = connections.statuses().get(master);
+            if (own == null || source == null) {
+                newServer.gaps.add("the admin user cannot log in to the master");
+                return;
+            }
+            for (User user : List.of(User.MONITOR, User.ADMIN)) {
+                nodes.forEach((id, node) -> {
+                    LoginCheck expected = login(own, user, master).value();
+                    LoginCheck found = login(node, user, master).value();
+                    if (expected == null || found == null || !found.denial().isEmpty()) {
+                        newServer.gaps.add("node " + id + " cannot log in to the master");
+                    } else {
+                        List<String> privileges = expected.all().stream()
+                                .map(each -> each.toLowerCase(Locale.ROOT))
+                                .toList();
+                        newServer.accounts.add(account(own, user, expected.user(), found.host(), false, privileges));
+                    }
+                });
+            }
+            hasSuperReadOnly = !source.flavor().canBypassReadOnly();
+            if (source.flavor().needsSemiSyncPlugins() && source.supportsSemiSync()) {
+                newServer.semiSyncPlugins = OptionFile.semiSyncSides(source);
+            }
+            newServer.clonePlugin = rebuilds != LoginCheck.Rebuilds.NEVER
+                    && queryMaster(connections, admin -> admin::copyFacts)
+                            .filter(facts -> rebuilds.usesClone(source.flavor(), facts.hasClonePlugin()))
+                            .isPresent();
+            connections.statuses().forEach((server, status) -> {
+                if (!server.equals(master) && status.sources().isEmpty() && lacksPrivileges(server)) {
+                    needs(server)
+                            .gaps
+                            .add(
+                                    server
+                                            + " lacks privileges, and gets no grants from the master, because it does not replicate; use --new-server instead of --server");
+                }
+            });
+        }
+
+        private boolean lacksPrivileges(HostPort server) {
+            return nodes.values().stream()
+                    .flatMap(node -> Stream.of(User.MONITOR, User.ADMIN)
+                            .flatMap(user -> login(node, user, server).result().stream()))
+                    .anyMatch(login -> !login.lacking().isEmpty());
         }
 
         // ---- settings

@@ -44,6 +44,7 @@ public record DoctorApi(LocalNode node, Topology topology) {
                 .put("ok", checklist.isOk());
         json.set("checks", Json.list(checklist.checks(), DoctorApi::json));
         json.set("servers", Json.list(checklist.remedies(), DoctorApi::json));
+        json.set("newServer", json(checklist.newServer()).put("hasSuperReadOnly", checklist.hasSuperReadOnly()));
         return CompletableFuture.completedFuture(ApiResponse.ok(json));
     }
 
@@ -55,9 +56,8 @@ public record DoctorApi(LocalNode node, Topology topology) {
                 .put("message", check.message());
     }
 
-    private static JsonNode json(Checklist.Remedy remedy) {
-        ObjectNode json = Json.object().put("server", remedy.server().toString());
-        ServerNeeds needs = remedy.needs();
+    private static ObjectNode json(ServerNeeds needs) {
+        ObjectNode json = Json.object();
         ArrayNode accounts = json.putArray("accounts");
         needs.accounts().forEach(each -> accounts.addObject()
                 .put("user", each.user())
@@ -70,7 +70,12 @@ public record DoctorApi(LocalNode node, Topology topology) {
         json.set("semiSyncPlugins", Json.array(needs.semiSyncPlugins()));
         json.put("clonePlugin", needs.clonePlugin());
         json.put("syncBinlog", needs.syncBinlog()).put("writableReplicaId", needs.writableReplicaId());
-        json.set("gaps", Json.array(needs.gaps()));
+        return json.set("gaps", Json.array(needs.gaps()));
+    }
+
+    private static JsonNode json(Checklist.Remedy remedy) {
+        ObjectNode json =
+                Json.object().put("server", remedy.server().toString()).setAll(json(remedy.needs()));
         ArrayNode options = json.putArray("options");
         remedy.optionFile()
                 .options()

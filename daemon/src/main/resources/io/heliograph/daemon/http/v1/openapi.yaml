@@ -1050,9 +1050,9 @@ components:
             type: object
             properties:
               server: { $ref: "#/components/schemas/HostPort" }
-              accounts:
+              accounts: &accountsToCreate
                 type: array
-                description: The accounts to create or complete; only for the master. One account can be listed more than once.
+                description: The accounts to create or complete; for no listed server but the master. One account can be listed more than once.
                 items:
                   type: object
                   properties:
@@ -1077,7 +1077,20 @@ components:
               restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
             required: [server, accounts, semiSyncPlugins, clonePlugin, syncBinlog, writableReplicaId, gaps, options, restartFor]
             additionalProperties: false
-      required: [alias, master, ok, checks, servers]
+        newServer:
+          description: What a server that does not replicate yet needs, before it can be added and rebuilt. The fields are those of a listed server.
+          type: object
+          properties:
+            accounts: *accountsToCreate
+            semiSyncPlugins: { type: array, items: { type: string } }
+            clonePlugin: { type: boolean }
+            syncBinlog: { const: false }
+            writableReplicaId: { type: "null" }
+            gaps: { type: array, items: { type: string } }
+            hasSuperReadOnly: { description: Whether the servers have that variable., type: boolean }
+          required: [accounts, semiSyncPlugins, clonePlugin, gaps, hasSuperReadOnly]
+          additionalProperties: false
+      required: [alias, master, ok, checks, servers, newServer]
       additionalProperties: false
     Verdict:
       type: object

@@ -11,10 +11,15 @@ import java.util.stream.Stream;
  *
  * @param names as {@code show grants} prints them; one that is not global includes its object, as in {@code select on mysql.user}
  * @param user the account, as {@code 'name'@'host'}
+ * @param isSuperReadOnly whether the server refuses a grant even from an administrator
  */
-public record MissingPrivileges(List<String> names, String user) {
+public record MissingPrivileges(List<String> names, String user, boolean isSuperReadOnly) {
 
     public static final MissingPrivileges NONE = new MissingPrivileges(List.of(), "");
+
+    public MissingPrivileges(List<String> names, String user) {
+        this(names, user, false);
+    }
 
     public boolean isEmpty() {
         return names.isEmpty();
@@ -42,19 +47,19 @@ public record MissingPrivileges(List<String> names, String user) {
 
     /** The server has chosen the account's host, so the grant must neither run on another server nor replicate to one. */
     public String advice() {
-        return advice("doctor");
-    }
-
-    private String advice(String command) {
-        return "run heliograph " + command + ", or on that server only: set sql_log_bin = 0; " + grant();
+        return "on that server only, run: set sql_log_bin = 0; "
+                + (isSuperReadOnly
+                        ? "set global super_read_only = 0; " + grant() + "; set global super_read_only = 1"
+                        : grant());
     }
 
     /** As {@link #message}, for the privileges that only a clone needs. */
-    public String cloneMessage(HostPort server) {
-        return "missing privileges for a clone on " + server + "; " + advice("doctor --rebuild");
+    public String cloneMessage(String alias, HostPort server) {
+        return "missing privileges for a clone on " + server + "; see heliograph doctor " + alias + " --rebuild, or "
+                + advice();
     }
 
-    public String message(HostPort server) {
-        return "missing privileges on " + server + "; " + advice();
+    public String message(String alias, HostPort server) {
+        return "missing privileges on " + server + "; see heliograph doctor " + alias + ", or " + advice();
     }
 }

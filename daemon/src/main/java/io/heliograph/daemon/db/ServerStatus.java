@@ -511,6 +511,12 @@ public record ServerStatus(
         return !isWritable && isOn(settings.getOrDefault("super_read_only", "ON"));
     }
 
+    /** Whether MySQL's {@code super_read_only} is known to be on. */
+    @JsonIgnore
+    public boolean isSuperReadOnly() {
+        return isOn(settings.getOrDefault("super_read_only", "OFF"));
+    }
+
     int shortNetTimeoutSeconds() {
         return hasLongNetTimeout() ? NET_TIMEOUT_SECONDS : netTimeoutSeconds();
     }

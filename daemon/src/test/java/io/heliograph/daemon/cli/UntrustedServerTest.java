@@ -85,7 +85,7 @@ class UntrustedServerTest {
         Run plan = run("switchover orders --dry-run");
 
         assertThat(plan.out() + plan.err())
-                .contains("on that server only: set sql_log_bin = 0; grant", "to 'helio'@'10.0.1.5'")
+                .contains("on that server only, run: set sql_log_bin = 0; grant", "to 'helio'@'10.0.1.5'")
                 .doesNotContain("intruder");
     }
 

@@ -153,7 +153,7 @@ class MySqlReparentIT {
                                 .toString())
                         .contains(
                                 "missing privileges on " + one.address()
-                                        + "; run heliograph doctor, or on that server only: set sql_log_bin = 0; grant replication_slave_admin");
+                                        + "; see heliograph doctor orders, or on that server only, run: set sql_log_bin = 0; grant replication_slave_admin");
                 one.run(
                         "create role reparent",
                         "grant replication_slave_admin, system_variables_admin, connection_admin, process, reload, system_user on *.* to reparent",

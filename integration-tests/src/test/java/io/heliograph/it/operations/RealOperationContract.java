@@ -71,11 +71,16 @@ abstract class RealOperationContract extends OperationContract {
         String grant = "grant reload on *.* to " + ADMIN;
         revoke(2, "reload");
         try {
-            assertThat(run(2, PROMOTE).message())
-                    .endsWith("; run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant);
+            String message = run(2, PROMOTE).message();
+            assertThat(message).contains(grant);
             assertThat(servers.read(2).isWritable()).isFalse();
             assertThat(real().missingPrivileges(2).grant()).isEqualTo(grant);
             assertThat(real().missingPrivileges(2).preventsPromotion()).isTrue();
+
+            real().run(2, message.substring(message.indexOf("run: ") + 5).split("; "));
+
+            assertThat(real().missingPrivileges(2).names()).isEmpty();
+            assertThat(servers.read(2).isWritable()).isFalse();
         } finally {
             real().administer(2, grant);
         }
@@ -108,7 +113,7 @@ abstract class RealOperationContract extends OperationContract {
         try {
             assertThat(run(1, new Operation.Fence()).message())
                     .startsWith("cannot kill")
-                    .endsWith("; run heliograph doctor, or on that server only: set sql_log_bin = 0; " + grant);
+                    .contains("; on that server only, run: set sql_log_bin = 0; ", grant);
             assertThat(servers.read(1).isWritable()).isFalse();
             assertThat(client.isValid(5)).isTrue();
         } finally {

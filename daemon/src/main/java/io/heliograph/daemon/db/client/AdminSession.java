@@ -217,7 +217,7 @@ final class AdminSession implements AutoCloseable {
         String account = run("select current_user() as me").get(0).getOrDefault("me", "");
         String host = ServerText.name(account.substring(account.lastIndexOf('@') + 1));
         return new MissingPrivileges(
-                missing, "'" + ServerSession.quoted(session().user()) + "'@'" + host + "'");
+                missing, "'" + ServerSession.quoted(session().user()) + "'@'" + host + "'", last().isSuperReadOnly());
     }
 
     // ---- changes

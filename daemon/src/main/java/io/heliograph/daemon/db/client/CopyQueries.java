@@ -95,7 +95,8 @@ final class CopyQueries {
                         List.of(Privileges.CLONE_DONOR),
                         accounts.keySet().stream()
                                 .map(host -> "'" + ServerSession.quoted(user) + "'@'" + host + "'")
-                                .collect(Collectors.joining(", ")));
+                                .collect(Collectors.joining(", ")),
+                        admin.last().isSuperReadOnly());
     }
 
     /** By host, whether each account of a user may clone from this server; empty if this node's user may not see that. */

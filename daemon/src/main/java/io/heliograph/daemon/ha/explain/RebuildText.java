@@ -15,7 +15,7 @@ public final class RebuildText {
     public static final String UNRELATED =
             "has the data of another cluster; if that is of no use, drop its databases first";
     public static final String MUST_BE_STARTED =
-            "is not running: start it. Without a supervisor, mysqld does not restart after a clone";
+            "is not running: start it. Unless it has crashed, no supervisor has restarted it after its clone";
     public static final String LEAVING =
             "is leaving the semi-sync set, for which the other members must receive a marker transaction";
     public static final String STOPPING =
@@ -27,12 +27,16 @@ public final class RebuildText {
             "would send semi-sync ACKs as soon as it restarts; remove the replica side of semi-sync from its option file, and restart it";
     public static final String ERRANT_IS_DELAYED =
             "has errant transactions that are only in its relay log, and cannot be saved; let it apply them without its delay, or add --discard-errant";
+    private static final String PROOF_OF_EMPTINESS =
+            "the admin user needs SHOW DATABASES to prove that, which doctor --rebuild --sql --new-server grants";
+    public static final String NOT_PROVEN_EMPTY =
+            "is writable, and has no source; if it is new and empty, " + PROOF_OF_EMPTINESS;
     public static final String IS_FULL = "has reached max_connections";
     public static final String HOOK_INSTEAD_OF_CLONE =
             "has no clone plugin, so hooks.rebuild must be able to copy MySQL; otherwise, add plugin_load_add = mysql_clone.so";
     public static final String OWN_DONOR = "cannot be its own donor";
     public static final String LACKS_PLUGIN =
-            "lacks the clone plugin: add plugin_load_add = mysql_clone.so to its option file, and restart it";
+            "lacks the clone plugin: install it with the statements of doctor --rebuild --sql, or add plugin_load_add = mysql_clone.so to its option file";
     public static final String CANNOT_CLONE = "is a MariaDB server, which has no clone plugin; use the rebuild hook";
     public static final String NO_REBUILD_HOOK = "no hook makes the copy: set hooks.rebuild on every node";
 
@@ -87,7 +91,8 @@ public final class RebuildText {
     }
 
     public static String versionMismatch(String donor, String recipient) {
-        return "runs " + donor + ", whose copy a server with " + recipient + " cannot use";
+        return "runs " + donor + ", whose copy a server with " + recipient
+                + " cannot use; choose a donor of the same release series, or upgrade that server";
     }
 
     public static String unfitDonor(String clause) {
@@ -100,7 +105,8 @@ public final class RebuildText {
 
     public static String errantUnknown(boolean isStopped) {
         return (isStopped ? "is not running" : "may have data that its GTID set does not show")
-                + ", so that its errant transactions cannot be found; to erase it anyway, add --discard-errant";
+                + ", so that its errant transactions cannot be found; to erase it anyway, add --discard-errant"
+                + (isStopped ? "" : ". If it is empty, " + PROOF_OF_EMPTINESS);
     }
 
     public static String holdsErased(GtidSet erased) {

@@ -256,7 +256,7 @@ public record Assessment(
         return new Blocker(
                 Blocker.Kind.MISSING_PRIVILEGES,
                 server,
-                effect + missingOn(server).message(server),
+                effect + missingOn(server).message(cluster.alias(), server),
                 "");
     }
 

@@ -151,7 +151,9 @@ public record Conditions(
                 server,
                 isIncomplete,
                 rebuild.lastStep().text(),
-                Advice.text(Condition.REBUILD_FAILED, cluster.alias(), server));
+                rebuild.phase() == Rebuild.Phase.ABORTED
+                        ? Advice.repeatRebuild(cluster.alias(), server)
+                        : Advice.text(Condition.REBUILD_FAILED, cluster.alias(), server));
         return Optional.of(new ActiveCondition(Condition.REBUILD_FAILED, server, message, ""))
                 .filter(failed ->
                         isIncomplete || (rebuild.plan().isAutomatic() && roles.has(server, RoleState.Flag.REPLACED)));

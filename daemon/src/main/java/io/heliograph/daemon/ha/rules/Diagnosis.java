@@ -224,6 +224,9 @@ public record Diagnosis(
                     condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
             return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
         }
+        if (isUnfilled(cluster, server, view)) {
+            return shown(verdict, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
+        }
         boolean isDetached = (condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS)
                 && view.isReachable(server)
                 && view.get(server).source() == null;
@@ -251,6 +254,18 @@ public record Diagnosis(
             advice += ConditionText.NEEDS_REPLACEMENT;
         }
         return shown(verdict, advice, command(cluster, condition, server, view, millis));
+    }
+
+    /** Whether a server is new beside a master that has data. It must not be published, and a rejoin would replay the master's whole history. */
+    private static boolean isUnfilled(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        ProbeResult master = view.get(cluster.master().address());
+        return cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                && view.isReachable(server)
+                && view.get(server).source() == null
+                && view.get(server).server().executed().isEmpty()
+                && !cluster.roles().has(server, Flag.REJOIN)
+                && master.writable()
+                && !master.server().executed().isEmpty();
     }
 
     /** A server with transactions that originated on this read-only master, and that the master no longer has. */

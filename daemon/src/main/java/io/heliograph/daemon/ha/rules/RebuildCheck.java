@@ -301,7 +301,8 @@ public final class RebuildCheck {
         }
         return Optional.of(privileges.apply(facts))
                 .filter(missing -> !missing.isEmpty())
-                .map(missing -> new Blocker(Kind.MISSING_PRIVILEGES, party, missing.cloneMessage(party), ""));
+                .map(missing ->
+                        new Blocker(Kind.MISSING_PRIVILEGES, party, missing.cloneMessage(cluster.alias(), party), ""));
     }
 
     // ---- the donor

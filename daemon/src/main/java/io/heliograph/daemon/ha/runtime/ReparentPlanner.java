@@ -17,6 +17,7 @@ import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -362,7 +363,11 @@ public final class ReparentPlanner {
                 problems.add(Blocker.about(
                         candidate.blockers().get(0).kind(),
                         address,
-                        candidate.blocker() + (candidate.isIgnorable() ? FORCE : "")));
+                        status.isWritable()
+                                        && status.sources().isEmpty()
+                                        && status.executed().isEmpty()
+                                ? RebuildText.NOT_PROVEN_EMPTY
+                                : candidate.blocker() + (candidate.isIgnorable() ? FORCE : "")));
             }
             if (isSemiSync && !status.supportsSemiSync() && !noPromote.contains(address)) {
                 problems.add(Blocker.about(
@@ -370,7 +375,8 @@ public final class ReparentPlanner {
             }
             MissingPrivileges missing = servers.get(address).missingPrivileges(false);
             if (!missing.isEmpty()) {
-                problems.add(new Blocker(Kind.MISSING_PRIVILEGES, address, missing.message(address), ""));
+                problems.add(
+                        new Blocker(Kind.MISSING_PRIVILEGES, address, missing.message(cluster.alias(), address), ""));
             }
         }
         if (isAsync
@@ -545,7 +551,7 @@ public final class ReparentPlanner {
                             ? MissingPrivileges.NONE
                             : servers.get(server).missingPrivileges(request.isFailover());
             if (!missing.isEmpty()) {
-                preflight.block(Kind.MISSING_PRIVILEGES, server, missing.message(server));
+                preflight.block(Kind.MISSING_PRIVILEGES, server, missing.message(cluster.alias(), server));
             }
         }
         if (!request.isForced() && replication.apply(cluster.alias()) == null) {

@@ -70,7 +70,7 @@ class PrivilegesScenarioTest extends Scenario {
         assertThat(ready().warnings())
                 .anyMatch(
                         warning -> warning.startsWith(
-                                "missing privileges on db1:3306; run heliograph doctor, or on that server only: set sql_log_bin = 0; grant"));
+                                "missing privileges on db1:3306; see heliograph doctor orders, or on that server only, run: set sql_log_bin = 0; grant"));
         assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
         db1.kill();
         expectFailover();

@@ -33,6 +33,7 @@ import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,7 +89,8 @@ final class Commands {
                     IPV4.address(),
                             new RoleState.Server(
                                     "1700000000",
-                                    Set.of(RoleState.Flag.values()),
+                                    // those that existed when the golden bytes were made
+                                    EnumSet.complementOf(EnumSet.of(RoleState.Flag.BELOW_DONOR)),
                                     List.of(IPV6.address()),
                                     "0-1:1-9",
                                     "0-2:5-7",

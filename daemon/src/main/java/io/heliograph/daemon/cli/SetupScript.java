@@ -71,11 +71,12 @@ final class SetupScript {
             set session sql_mode = if(concat(@@global.read_only) in ('0', 'OFF') and not exists (select 1 from information_schema.processlist \
             where command = 'Slave_IO' or state = 'Waiting for source to send event'), '', 'run this on the writable master')""";
 
-    /** Ends the script in the same way on a server that has a source or a replica. */
+    /** Ends the script in the same way on a replica, and on a master. On a read-only server, a dump thread can be left over from a test of the login. */
     private static final String NEW_SERVER_ONLY =
             """
             set session sql_mode = if(not exists (select 1 from information_schema.processlist \
-            where command in ('Slave_IO', 'Binlog Dump', 'Binlog Dump GTID') or state = 'Waiting for source to send event'), \
+            where command = 'Slave_IO' or state = 'Waiting for source to send event' \
+            or (command like 'Binlog Dump%' and concat(@@global.read_only) in ('0', 'OFF'))), \
             '', 'run this on a server that neither replicates nor has replicas')""";
 
     /**

@@ -69,6 +69,10 @@ public final class ServerClauses {
         return "is in maintenance " + until;
     }
 
+    public static String hasLostWhatItSent(HostPort replica) {
+        return "has lost transactions that it had sent to " + replica;
+    }
+
     public static String duplicateId(HostPort twin) {
         return "has the same server_id or server_uuid as " + twin + ", which makes replication skip writes";
     }

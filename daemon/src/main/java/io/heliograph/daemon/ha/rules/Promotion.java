@@ -5,6 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -45,6 +46,7 @@ final class Promotion {
                         this::awaitMaster,
                         this::finishPromotion,
                         this::checkForRival,
+                        this::checkForLostTransactions,
                         this::fenceOldMaster,
                         this::leaveLease,
                         this::promoteMaster)
@@ -71,6 +73,30 @@ final class Promotion {
     private List<Action> checkForRival() {
         return Replicas.rival(cluster, round.view(), this::mayFence).<Action>map(Action.Wait::new).stream()
                 .toList();
+    }
+
+    /**
+     * The new master may have accepted writes between two probes, and then crashed and truncated them. If it accepted writes again, it would reuse those GTIDs,
+     * and a replica that has them would differ unnoticed.
+     */
+    private List<Action> checkForLostTransactions() {
+        ServerStatus status = round.at(master).server();
+        return round.servers().stream()
+                .filter(server -> reparent.kind() != Reparent.Kind.FORCED_FAILOVER
+                        && master.equals(round.at(server).source())
+                        && !cluster.roles().has(server, Flag.ERRANT))
+                .filter(server -> !status.allTransactions()
+                        .contains(round.at(server)
+                                .server()
+                                .retrieved()
+                                .subtract(round.at(server).errant())
+                                .of(status.id())))
+                .findFirst()
+                .map(server -> Round.await(
+                        master,
+                        ServerClauses.hasLostWhatItSent(server),
+                        Commands.forceFailover(cluster.alias(), server)))
+                .orElse(List.of());
     }
 
     /** The old master of a failover can return at any moment. */

@@ -606,4 +606,24 @@ class RolesScenarioTest extends Scenario {
         assertThat(sim.operator.run("heliograph rejoin orders db1:3306")).isFalse();
         assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.DUPLICATE_SERVER_ID);
     }
+
+    @Test
+    void when_the_published_master_loses_transactions_before_it_is_made_writable_then_it_stays_read_only() {
+        start(Setup.semiSync(MARIADB, 3));
+        SimServer.Backup older = db1.backUp();
+        sim.run(2_000);
+        db1.kill();
+        db1.restart(true);
+        sim.expect(
+                "db1 is to stay the master",
+                15_000,
+                () -> sim.cluster().isReparenting() && !sim.cluster().isDemoting());
+
+        db1.restore(older);
+
+        sim.expectAlways("db1 reuses no GTID", 20_000, () -> !db1.isWritable());
+        assertThat(sim.operator.follow(sim.status())).isTrue();
+        sim.expect("a replica takes over", 15_000, () -> sim.master() != db1 && liveness.isServed());
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
 }

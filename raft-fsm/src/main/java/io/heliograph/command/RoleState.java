@@ -398,16 +398,18 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         return next;
     }
 
-    /** Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced. */
+    /** Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced, but one that has yet to rejoin is not rebuilt automatically. */
     public RoleState withoutRepointing() {
-        return forEach((state, server) -> state.without(
-                server,
-                Flag.REJOIN,
-                Flag.NEEDS_PURGED,
-                Flag.START_RECEIVER,
-                Flag.START_APPLIER,
-                Flag.ENABLE_EVENTS,
-                Flag.ENABLE_SEMI_SYNC));
+        return forEach(
+                (state, server) -> (has(server, Flag.REJOIN) ? state.without(server, Flag.NO_ACKNOWLEDGED_LOSS) : state)
+                        .without(
+                                server,
+                                Flag.REJOIN,
+                                Flag.NEEDS_PURGED,
+                                Flag.START_RECEIVER,
+                                Flag.START_APPLIER,
+                                Flag.ENABLE_EVENTS,
+                                Flag.ENABLE_SEMI_SYNC));
     }
 
     /**

@@ -114,6 +114,12 @@ final class Erasures {
     void onCommit(Command command, RegisteredCluster before) {
         SimServer old = sim.servers.get(before.master().address());
         replacedWithoutLoss.removeIf(server -> server == sim.master() || server.source() != null);
+        if (command instanceof Command.AbortReparent
+                || (old != sim.master() && !(command instanceof Command.PromoteMaster))) {
+            // the operator takes over the rejoins that are pending
+            replacedWithoutLoss.removeIf(server -> before.roles().has(server.address(), RoleState.Flag.REJOIN)
+                    && !sim.cluster().roles().has(server.address(), RoleState.Flag.REJOIN));
+        }
         if (old == sim.master()) {
             return;
         }

@@ -548,4 +548,23 @@ class RebuildScenarioTest extends Scenario {
         heliograph("resume");
         sim.expectAlways("nothing is erased", 20_000, () -> sim.erasures.count() == 0);
     }
+
+    @Test
+    void when_an_abort_has_dropped_the_rejoin_of_an_errant_old_master_then_no_automatic_rebuild_is_promised() {
+        start(three(MYSQL).autoRebuild());
+        Runnable heal = sim.network.isolate(List.of(Network.host(db1)));
+        db1.write();
+        sim.expect("a promotion", 15_000, () -> sim.master() != db1);
+        heliograph("abort orders");
+        assertThat(has(db1, Flag.REJOIN)).isFalse();
+        messageOf(Condition.MASTER_READ_ONLY);
+        sim.operator.follow(sim.status());
+
+        heal.run();
+
+        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS))
+                .contains("heliograph rebuild")
+                .doesNotContain("by itself");
+        sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
+    }
 }

@@ -107,7 +107,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
      *     if one of them is promoted
      * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
-     * @param erasedGtids errant transactions that it has, or may have, and that a rebuild has erased on another server. That server reuses
+     * @param erasedGtids errant transactions that it has, or may have, and that a rebuild has erased on another server, or that have that server's id. That server reuses
      *     their GTIDs, so that a comparison with the master stops showing them
      * @param rebuild the running or last one; null for none
      */

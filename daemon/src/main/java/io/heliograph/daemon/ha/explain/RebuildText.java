@@ -110,7 +110,7 @@ public final class RebuildText {
     }
 
     public static String holdsErased(GtidSet erased) {
-        return "has errant transactions that a rebuild has erased on another server: " + erased;
+        return "has errant transactions whose GTIDs another server can reuse: " + erased;
     }
 
     public static String donorIsBehind(HostPort recipient) {

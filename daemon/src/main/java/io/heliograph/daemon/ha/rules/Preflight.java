@@ -20,6 +20,7 @@ import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -130,8 +131,8 @@ public final class Preflight {
             return Commands.forceFailover(cluster.alias(), null);
         }
         return candidates.all().stream()
-                .filter(each -> candidates.canBeForced(each.server()) && !each.has(Kind.NO_PROMOTE))
-                .findFirst()
+                .filter(each -> candidates.canBeForced(each.server()))
+                .min(Comparator.comparing(each -> each.has(Kind.NO_PROMOTE)))
                 .map(each -> Commands.forceFailover(cluster.alias(), each.server()))
                 .orElse("");
     }

@@ -209,10 +209,23 @@ public final class Roles {
                 .set(server, !before.isEmpty() && replica.server().isSemiSyncReplica(), Flag.STARTS_WITH_ACKS);
     }
 
-    /** A server that has transactions which a rebuild has erased elsewhere stays errant. One that has none is no longer suspected. */
+    /**
+     * A server stays errant while it has transactions whose GTIDs another server can reuse: those that a rebuild has erased there, and those that it has
+     * written under that server's id. One that has none is no longer suspected.
+     */
     private RoleState withErasedGtids(RoleState next, HostPort server) {
         GtidSet held =
                 ErrantTransactions.erasedElsewhere(next, server, at(server).server());
+        String id = at(server).server().id();
+        GtidSet ambiguous = replicas().stream()
+                        .anyMatch(other ->
+                                !other.equals(server) && at(other).server().id().equals(id))
+                ? at(server).errant()
+                : GtidSet.NONE;
+        if (!held.contains(ambiguous)) {
+            return next.withErasedGtids(server, held.union(ambiguous).toString())
+                    .with(server, Flag.ERRANT);
+        }
         return held.isEmpty() ? next.withErasedGtids(server, "") : next.with(server, Flag.ERRANT);
     }
 

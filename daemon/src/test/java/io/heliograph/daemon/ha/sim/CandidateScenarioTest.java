@@ -221,4 +221,33 @@ class CandidateScenarioTest extends Scenario {
 
         expectMaster(db2);
     }
+
+    @Test
+    void when_a_replica_is_written_to_under_a_duplicate_id_then_it_stays_errant_with_its_own_id() {
+        start(Setup.semiSync(MARIADB, 4));
+        last.restartWithIdOf(db2);
+        sim.run(3_000);
+        assertThat(last.writeAsAdmin(transaction -> {})).isTrue();
+        sim.run(6_000);
+
+        last.restartWithId(4);
+        sim.run(15_000);
+
+        assertThat(sim.status().has(Condition.ERRANT_TRANSACTIONS)).isTrue();
+        assertThat(ready().candidates()).doesNotContain(last.address());
+    }
+
+    @Test
+    void when_only_a_replica_that_is_excluded_from_promotion_is_left_then_the_preflight_offers_to_force_it() {
+        start(Setup.semiSync(MYSQL, 3).noPromote(3));
+        db2.kill();
+        db1.kill();
+        sim.run(8_000);
+
+        assertThat(sim.operator.run("heliograph failover orders --force")).isFalse();
+
+        assertThat(sim.operator.refusal)
+                .extracting(Blocker::command)
+                .contains("heliograph failover orders --candidate db3:3306 --force");
+    }
 }

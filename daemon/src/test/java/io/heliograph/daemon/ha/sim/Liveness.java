@@ -337,6 +337,12 @@ final class Liveness {
                 return each + " is not a replica of " + master;
             }
             if (each != master
+                    && each.source() != master
+                    && sim.operator.mustTidy
+                    && sim.setup.sendsAcks(each.index() + 1)) {
+                return each + " is to send ACKs, but the operator has left it below an intermediate master";
+            }
+            if (each != master
                     && !each.isAcknowledging()
                     && sim.setup.sendsAcks(each.index() + 1)
                     && sim.setup.ackTimeoutMillis > 0) {

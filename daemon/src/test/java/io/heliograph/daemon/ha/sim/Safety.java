@@ -445,6 +445,8 @@ final class Safety {
             forced = server;
             promotedByHandAt = sim.now();
             observableSince[server.index()] = sim.now();
+        } else if (promotedByHandAt < restoredAt) {
+            promotedByHand = null; // the operator has decided against the master that a restore left unpublished
         }
         adopt(server);
     }

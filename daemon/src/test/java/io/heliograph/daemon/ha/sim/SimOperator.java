@@ -462,6 +462,12 @@ final class SimOperator {
                         && server.address().equals(each.server()));
     }
 
+    private boolean isShownToBeEmpty(SimServer server) {
+        return sim.status().conditions().stream()
+                .anyMatch(each -> server.address().equals(each.server())
+                        && each.message().contains("it has no transactions; fill it with"));
+    }
+
     /** A repair that the status does not ask for would hide a defect. */
     private void checkIsShown(SimServer server) {
         SimServer source = server.source();
@@ -531,6 +537,7 @@ final class SimOperator {
             return false;
         } else if (server.hasMoreThan(master)
                 || isShownToNeedPurged(server)
+                || isShownToBeEmpty(server)
                 || hasFailedOnPurged
                 || isIncomplete(server)) {
             checkIsShown(server);

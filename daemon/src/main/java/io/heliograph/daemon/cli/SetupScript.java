@@ -55,12 +55,12 @@ final class SetupScript {
     private static final String ADMIN_PRIVILEGES = String.join(
             "|",
             MONITOR_PRIVILEGES,
-            "show databases|clone_admin|select on (performance_schema\\.\\*|mysql\\.(global_grants|role_edges))",
+            "show databases|clone_admin|select on (performance_schema\\.\\*|mysql\\.(global_grants|role_edges|db|tables_priv))",
             "reload|event|binlog monitor",
             "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
             "select on mysql\\.\\*",
-            "select \\(user, host, repl_slave_priv\\) on mysql\\.user");
+            "select \\(user, host, repl_slave_priv, insert_priv, update_priv, delete_priv\\) on mysql\\.user");
 
     /**
      * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text, and quotes it in

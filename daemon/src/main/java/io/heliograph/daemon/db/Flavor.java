@@ -235,11 +235,14 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** The table of the global status variables, which every user may read. */
     public abstract String globalStatusTable();
 
-    /** Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the {@link #accountsPrivilege}. */
+    /** Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the {@link #accountsPrivileges}. */
     public abstract List<String> accountsVersionQueries();
 
-    /** Lets the admin user see the replication accounts, and which clients {@link #canBypassReadOnly}. */
-    public abstract String accountsPrivilege();
+    /** Let the admin user see the replication accounts, which users may write, and which clients {@link #canBypassReadOnly}. */
+    public abstract List<String> accountsPrivileges();
+
+    /** Lists which role is granted to which user or role, as the columns {@code role} and {@code grantee}. Needs the {@link #accountsPrivileges}. */
+    public abstract String roleGrantsQuery();
 
     /**
      * The global privileges of the admin user.

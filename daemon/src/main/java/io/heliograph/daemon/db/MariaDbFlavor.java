@@ -214,8 +214,13 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
-    public String accountsPrivilege() {
-        return "select on mysql.*";
+    public List<String> accountsPrivileges() {
+        return List.of("select on mysql.*");
+    }
+
+    @Override
+    public String roleGrantsQuery() {
+        return "select role, user as grantee from mysql.roles_mapping union all select 'PUBLIC', user from mysql.user";
     }
 
     @Override

@@ -213,8 +213,17 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    public String accountsPrivilege() {
-        return "select (user, host, repl_slave_priv) on mysql.user";
+    public List<String> accountsPrivileges() {
+        return List.of(
+                "select (user, host, repl_slave_priv, insert_priv, update_priv, delete_priv) on mysql.user",
+                "select on mysql.db",
+                "select on mysql.tables_priv",
+                "select on mysql.role_edges");
+    }
+
+    @Override
+    public String roleGrantsQuery() {
+        return "select from_user as role, to_user as grantee from mysql.role_edges";
     }
 
     @Override

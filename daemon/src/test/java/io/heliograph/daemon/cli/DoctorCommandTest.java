@@ -116,7 +116,7 @@ class DoctorCommandTest {
 
         assertThat(doctor.out()).contains(expected);
         assertThat(statements)
-                .filteredOn(sql -> !sql.matches("(?s)(select|show|set session|begin not atomic) .*"))
+                .filteredOn(sql -> !sql.matches("(?s)(select|with recursive|show|set session|begin not atomic) .*"))
                 .allMatch(sql -> sql.contains("'heliograph'"), "is about the temporary channel");
         assertThat(doctor.exitCode())
                 .as(doctor.out())

@@ -90,7 +90,7 @@ class SetupScriptTest {
         String all = String.join(
                 "\",\"",
                 flavor.probePrivilege(),
-                flavor.accountsPrivilege(),
+                String.join("\",\"", flavor.accountsPrivileges()),
                 String.join("\",\"", flavor.adminPrivileges(false, true)));
 
         assertThat(run("--sql", HONEST.replace("reload", all.toLowerCase(Locale.ROOT)))

@@ -13,6 +13,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Adds what the simulated servers do not model: privileges, the texts of errors, and the defaults of a session. */
@@ -102,6 +104,55 @@ abstract class RealOperationContract extends OperationContract {
 
         await().until(() -> real().read(2).sources().get(0).isReceiving());
         assertThat(real().read(2).isReplicating()).isTrue();
+    }
+
+    @Test
+    void when_a_former_master_is_drained_then_only_the_users_that_may_write_are_disconnected() throws SQLException {
+        List<String> writers = List.of("by_server", "by_schema", "by_column", "by_role");
+        List<String> grants = servers.read(1).flavor().accountsPrivileges();
+        Map<String, Connection> clients = new TreeMap<>();
+        real().administer(
+                        1,
+                        "create role editor",
+                        "create role senior",
+                        "grant delete on numbers to editor",
+                        "grant editor to senior");
+        for (String user : List.of("by_server", "by_schema", "by_column", "by_role", "reader")) {
+            real().administer(
+                            1,
+                            "create user " + user + " identified by '" + MariaDbReplicas.PASSWORD + "'",
+                            "grant select on numbers to " + user);
+            clients.put(user, real().connect(user));
+        }
+        real().administer(
+                        1,
+                        "grant update on *.* to by_server",
+                        "grant insert on * to by_schema",
+                        "grant update (i) on numbers to by_column",
+                        "grant senior to by_role");
+        try {
+            assertThat(real().disconnectWriters().state())
+                    .as("without the grants")
+                    .isEqualTo(State.ERROR);
+            grants.forEach(grant -> real().administer(1, "grant " + grant + " to " + ADMIN));
+            real().disconnectLeader();
+            assertThat(real().disconnectWriters().result())
+                    .as("on a writable server")
+                    .contains(0);
+            real().run(1, "set global read_only = 1");
+
+            assertThat(real().disconnectWriters().result()).contains(writers.size());
+
+            for (Map.Entry<String, Connection> client : clients.entrySet()) {
+                assertThat(client.getValue().isValid(5))
+                        .as(client.getKey())
+                        .isEqualTo(!writers.contains(client.getKey()));
+            }
+            assertThat(source(2).isReceiving()).isTrue();
+        } finally {
+            real().administer(1, "drop user " + String.join(", ", clients.keySet()), "drop role editor, senior");
+            grants.forEach(grant -> real().administer(1, "revoke " + grant + " from " + ADMIN));
+        }
     }
 
     @Test

@@ -140,6 +140,17 @@ final class RealPair implements ServerPair {
         }
     }
 
+    /** Connects to server 1. The user's password is {@link MariaDbReplicas#PASSWORD}. */
+    Connection connect(String user) throws SQLException {
+        Connection connection = DriverManager.getConnection(server(1).jdbcUrl(), user, MariaDbReplicas.PASSWORD);
+        held.add(connection);
+        return connection;
+    }
+
+    Outcome<Integer> disconnectWriters() {
+        return leader.disconnectWriters(address(1));
+    }
+
     String either(String mariaDb, String mySql) {
         return isMariaDb ? mariaDb : mySql;
     }
@@ -349,6 +360,12 @@ final class RealPair implements ServerPair {
     }
 
     /** Changes the privileges of a user on one server, even a read-only one. */
+    void administer(int server, String... statements) {
+        for (String statement : statements) {
+            administer(server, statement);
+        }
+    }
+
     void administer(int server, String statement) {
         String readOnly = either("read_only", "super_read_only");
         String was = run(server, "select @@global." + readOnly + " + 0").get(0);

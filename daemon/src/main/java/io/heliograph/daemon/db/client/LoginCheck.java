@@ -99,8 +99,9 @@ public record LoginCheck(
             missing = Privileges.missing(session, required);
             try {
                 session.run("select user, host, repl_slave_priv from mysql.user limit 0", TIMEOUT);
+                session.run(MySqlInspector.writersQuery(flavor, 0), TIMEOUT);
             } catch (ServerError e) {
-                recommended = List.of(flavor.accountsPrivilege());
+                recommended = flavor.accountsPrivileges();
             }
         } else {
             recommended = Privileges.missing(session, List.of(Privileges.PROCESS));
@@ -139,7 +140,7 @@ public record LoginCheck(
     }
 
     private static List<String> recommended(Flavor flavor, boolean isAdmin) {
-        return List.of(isAdmin ? flavor.accountsPrivilege() : Privileges.PROCESS);
+        return isAdmin ? flavor.accountsPrivileges() : List.of(Privileges.PROCESS);
     }
 
     private static List<String> union(List<String> some, List<String> others) {

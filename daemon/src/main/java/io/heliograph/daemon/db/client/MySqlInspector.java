@@ -3,6 +3,7 @@ package io.heliograph.daemon.db.client;
 import static io.heliograph.daemon.db.client.ServerSession.quoted;
 
 import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
@@ -11,6 +12,7 @@ import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +39,27 @@ public final class MySqlInspector implements AutoCloseable {
                 union select m.user from mysql.roles_mapping m join holder h on m.role = h.name)
             select group_concat(distinct user) from mysql.global_priv
             where user <> '' and exists (select 1 from holder where name in (user, 'PUBLIC'))""";
+
+    /** Spares short connections, such as an operator's single statement. */
+    private static final String GRACE_SLEEP = "do sleep(0.5)";
+
+    /** The process list names no account, so all accounts of one user name count as one. A client on the Unix socket has no port. MariaDB's installer lets
+     * everyone write to the schema {@code test}. */
+    private static final String WRITERS =
+            """
+            with recursive writer (name) as (
+                select cast(user as binary(512)) from (
+                    select user from mysql.user where 'Y' in (insert_priv, update_priv, delete_priv)
+                    union all select user from mysql.db where 'Y' in (insert_priv, update_priv, delete_priv)
+                        and not (user in ('', 'PUBLIC') and db like 'test%%')
+                    union all select user from mysql.tables_priv
+                        where concat(table_priv, column_priv) regexp 'Insert|Update|Delete') direct
+                union select cast(g.grantee as binary(512)) from (%s) g join writer w on cast(g.role as binary(512)) = w.name)
+            select id as id from information_schema.processlist
+            where @@global.read_only and host like '%%:%%' and user <> substring_index(user(), '@', 1)
+                and command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Connect', 'Daemon', 'Killed')
+                and cast(user as binary(512)) in (select name from writer)
+            limit %d""";
 
     private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
 
@@ -215,6 +238,29 @@ public final class MySqlInspector implements AutoCloseable {
                 .filter(Matcher::matches)
                 .map(client -> ServerText.name(client.group(1)) + client.group(2))
                 .toList();
+    }
+
+    /**
+     * Disconnects the clients whose users may insert, update or delete anywhere, themselves or through a role. Leaves alone a server that is writable,
+     * connections through the Unix socket, those that end within half a second, replication, and this node's own user.
+     *
+     * @return the number of connections; at most 1,000
+     * @throws ServerError if this node's user lacks {@link Flavor#accountsPrivileges}
+     */
+    public synchronized int disconnectWriters() throws ServerError, IOException {
+        admin.status();
+        String query = writersQuery(admin.flavor(), 1_000);
+        List<String> clients = new ArrayList<>(ServerSession.ids(admin.run(query)));
+        if (!clients.isEmpty()) {
+            admin.run(GRACE_SLEEP);
+            clients.retainAll(Set.copyOf(ServerSession.ids(admin.run(query))));
+            admin.session().kill(clients);
+        }
+        return clients.size();
+    }
+
+    static String writersQuery(Flavor flavor, int limit) {
+        return WRITERS.formatted(flavor.roleGrantsQuery(), limit);
     }
 
     /**

@@ -58,6 +58,9 @@ public sealed interface Call<R> {
     /** Lists the connected users that can write despite {@code read_only}. Takes no lock. */
     record ReadPrivilegedUsers(HostPort server) implements Call<Outcome<List<String>>> {}
 
+    /** Disconnects the remote clients whose users may write, unless the server is writable; returns their number. Takes no lock. */
+    record DisconnectWriters(HostPort server) implements Call<Outcome<Integer>> {}
+
     /** Reads the transactions that a server has executed, but no longer has in its binary log. Takes no lock. */
     record ReadPurged(HostPort server) implements Call<Outcome<GtidSet>> {}
 

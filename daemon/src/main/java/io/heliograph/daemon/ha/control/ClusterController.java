@@ -211,6 +211,9 @@ final class ClusterController {
                     .observeProbe(
                             cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
             refreshPrivileges(cluster, server, result.value());
+            reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
+                    .getOrDefault(former, ProbeResult.NOT_PROBED)
+                    .isReachable());
             if (needsReconciling(cluster)) {
                 if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);

@@ -9,22 +9,26 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.daemon.ha.rules.FormerMasters;
 import io.heliograph.daemon.ha.rules.RoleMemory;
 import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -36,6 +40,8 @@ final class Reconciler {
 
     /** After an operation that did not help. */
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Duration DRAIN_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
 
@@ -56,6 +62,12 @@ final class Reconciler {
     private final Map<HostPort, String> errors = new HashMap<>();
 
     private final Map<HostPort, Moment> nextEventsRead = new HashMap<>();
+    private @Nullable Moment nextDrain;
+    private boolean isDraining;
+
+    /** The former masters whose failed drain has been logged. */
+    private final Set<HostPort> undrained = new HashSet<>();
+
     private @Nullable Scope scope;
 
     Reconciler(String alias, Context context, AdminLoop loop, Set<Hook> hooks) {
@@ -90,6 +102,36 @@ final class Reconciler {
             context.call(
                     new Call.ReadEnabledEvents(server),
                     read -> read.value().result().ifPresent(events -> memory.setRunsEvents(server, !events.isEmpty())));
+        }
+    }
+
+    /**
+     * Call for each periodic probe of any server. Keeps the writers away from each of the {@link FormerMasters}, also during a pause or maintenance.
+     * It needs no lock, so that it delays no round: it does nothing on a writable server.
+     */
+    void drainFormerMasters(RegisteredCluster cluster, Predicate<HostPort> isReachable) {
+        if (!context.isLeader() || isDraining || cluster.isChangingMaster() || !context.hasCome(nextDrain)) {
+            return;
+        }
+        Set<HostPort> draining =
+                FormerMasters.draining(context.state(), cluster, context.now().millis());
+        undrained.retainAll(draining);
+        for (HostPort server : draining) {
+            if (isReachable.test(server) && !cluster.roles().isOutOfService(server)) {
+                isDraining = true;
+                nextDrain = context.moment().plus(DRAIN_INTERVAL);
+                context.call(new Call.DisconnectWriters(server), result -> drained(server, result.value()));
+            }
+        }
+    }
+
+    private void drained(HostPort server, Outcome<Integer> outcome) {
+        isDraining = false;
+        if (outcome.state() == Outcome.State.ERROR && undrained.add(server)) {
+            context.log(
+                    Level.WARN,
+                    "Cannot disconnect the writers from the former master " + server + " in " + alias + ": "
+                            + outcome.message() + "; run " + Commands.doctor(alias));
         }
     }
 

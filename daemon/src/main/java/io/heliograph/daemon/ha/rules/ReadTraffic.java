@@ -22,10 +22,16 @@ public final class ReadTraffic {
      * reports no lag for the transactions that they have not applied.
      *
      * @param probes this node's view, without errant transactions
+     * @param draining see {@link FormerMasters#draining}
      * @param millis the wall clock, for maintenance
      */
     public static String problem(
-            RegisteredCluster cluster, HostPort server, ClusterView probes, long maxLagMillis, long millis) {
+            RegisteredCluster cluster,
+            HostPort server,
+            ClusterView probes,
+            Set<HostPort> draining,
+            long maxLagMillis,
+            long millis) {
         HostPort master = cluster.master().address();
         if (server.equals(master)) {
             return ConditionText.isMaster(server);
@@ -36,6 +42,9 @@ public final class ReadTraffic {
         }
         if (cluster.roles().isOutOfService(server)) {
             return ConditionText.unfitForReads(true, server, RebuildText.outOfService(cluster.roles(), server));
+        }
+        if (draining.contains(server)) {
+            return ConditionText.unfitForReads(true, server, ServerClauses.DRAINING);
         }
         ClusterView view = ErrantTransactions.mark(cluster, probes);
         Candidates replicas = Candidates.forSwitchover(cluster, view, millis);

@@ -157,6 +157,11 @@ public final class AdminConnections implements AutoCloseable {
         });
     }
 
+    /** Carries out {@link Call.DisconnectWriters}, on a connection of its own. */
+    public Outcome<Integer> disconnectWriters(HostPort server) {
+        return withoutLock(server, admin -> admin::disconnectWriters);
+    }
+
     /** Carries out {@link Call.ReadCopyFacts}, on a connection of its own. */
     public Outcome<CopyFacts> copyFacts(String alias, HostPort server) {
         return withoutLock(server, replication.apply(alias), admin -> admin::copyFacts);

@@ -264,6 +264,8 @@ final class LiveEnvironment implements AutoCloseable {
             onServer(id, read.server(), () -> admins.enabledEvents(read.server()));
         } else if (call instanceof Call.ReadPrivilegedUsers read) {
             onServer(id, read.server(), () -> admins.privilegedUsers(read.server()));
+        } else if (call instanceof Call.DisconnectWriters disconnect) {
+            onServer(id, disconnect.server(), () -> admins.disconnectWriters(disconnect.server()));
         } else if (call instanceof Call.ReadPurged read) {
             onServer(id, read.server(), () -> admins.purged(read.server()));
         } else if (call instanceof Call.TestReplicationLogin test) {

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.rules.FormerMasters;
 import io.heliograph.daemon.ha.rules.ReadTraffic;
 import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -82,8 +83,14 @@ public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
         if (cluster.monitoring().filter(each -> each.servers().contains(asked)).isEmpty()) {
             throw new HttpProblem(ProblemKind.NOT_FOUND, asked + " is not a monitored server of " + cluster.alias());
         }
-        String problem =
-                ReadTraffic.problem(cluster, asked, topology.view(cluster), maxLagMillis, System.currentTimeMillis());
+        long now = System.currentTimeMillis();
+        String problem = ReadTraffic.problem(
+                cluster,
+                asked,
+                topology.view(cluster),
+                FormerMasters.draining(node.state(), cluster, now),
+                maxLagMillis,
+                now);
         return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }
 

@@ -16,6 +16,7 @@ import io.heliograph.net.HostPort;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,7 +55,7 @@ class ReadTrafficTest {
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
                 new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0));
-        return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), 5_000, millis);
+        return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
     }
 
     @Test

@@ -195,6 +195,18 @@ final class SimConnections {
                 done);
     }
 
+    /** The applications leave a read-only server by themselves, so only the time is recorded. */
+    void disconnectWriters(SimServer server, Consumer<Outcome<Integer>> done) {
+        query(
+                server.address(),
+                QUERY_TIMEOUT_MILLIS,
+                () -> {
+                    server.writersDisconnectedAt = sim.now();
+                    return Outcome.ok(0);
+                },
+                done);
+    }
+
     void testReplicationLogin(SimServer replica, Consumer<Outcome<String>> done) {
         query(
                 replica.address(),

@@ -361,6 +361,8 @@ final class SimNode {
                 connections.readEnabledEvents(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.ReadPrivilegedUsers read) {
                 connections.readPrivilegedUsers(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.DisconnectWriters disconnect) {
+                connections.disconnectWriters(sim.servers.get(disconnect.server()), done::accept);
             } else if (call instanceof Call.ReadPurged read) {
                 connections.readPurged(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.TestReplicationLogin test) {

@@ -126,6 +126,9 @@ public final class SimServer {
     /** Whether its source options have an earlier password of the replication user. */
     boolean hasOldPassword;
 
+    /** When a leader last looked for writers to disconnect from it; 0 for never. */
+    long writersDisconnectedAt;
+
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_IDS];
     private final Map<String, EventState> events = new TreeMap<>();

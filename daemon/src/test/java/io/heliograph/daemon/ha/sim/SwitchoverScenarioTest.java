@@ -291,4 +291,24 @@ class SwitchoverScenarioTest extends Scenario {
         expectCompletion();
         assertThat(sim.reparent().timeline()).extracting(Step::time).isSorted();
     }
+
+    @Test
+    void when_the_master_has_changed_then_any_leader_keeps_the_writers_off_the_old_one_for_a_minute() {
+        start(Setup.semiSync(MYSQL, 3));
+        heliograph("switchover orders --candidate db2:3306");
+        expectMaster(db2);
+        sim.operator.pause(null, HOUR);
+        sim.operator.pause(db1, HOUR);
+        last.kill();
+        sim.run(2_000);
+        sim.log.elect(sim.nodes.get(1));
+
+        sim.expectAlways("db1 is drained", 55_000, () -> sim.now() - db1.writersDisconnectedAt < 3_000);
+        sim.run(5_000);
+        long end = sim.now();
+        sim.run(10_000);
+
+        assertThat(db1.writersDisconnectedAt).isLessThan(end);
+        assertThat(db2.writersDisconnectedAt).isZero();
+    }
 }

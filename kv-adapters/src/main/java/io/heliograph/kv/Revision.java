@@ -42,6 +42,12 @@ public record Revision(long value) implements Comparable<Revision> {
         return new Revision(epoch << INDEX_BITS | index);
     }
 
+    /** Parses a decimal number, as a store keeps it; {@link #NONE} for any other text, and for a number that is too high. */
+    public static Revision parse(String text) {
+        long number = text.matches("[0-9]{1,16}") ? Long.parseLong(text) : 0;
+        return number > MAX_VALUE ? NONE : new Revision(number);
+    }
+
     public long epoch() {
         return value >> INDEX_BITS;
     }

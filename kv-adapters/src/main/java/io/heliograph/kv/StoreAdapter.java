@@ -23,7 +23,8 @@ import java.util.function.Consumer;
  *
  * <h2>Threads</h2>
  *
- * {@link #writeAs} and {@link #write} are called by one thread at a time, all other methods by any thread at any time. Adapters start no threads except those of their client libraries.
+ * {@link #writeAs} and {@link #write} are called by one thread at a time, all other methods by any thread at any time. An adapter
+ * has no timer; its threads are those of its client library, or work for a call in progress.
  *
  * <h2>Time and failures</h2>
  *
@@ -119,6 +120,15 @@ public interface StoreAdapter extends AutoCloseable {
      * @throws StoreException when the store cannot be read
      */
     Revision highestFence() throws StoreException;
+
+    /**
+     * Checks with a small request that the store responds. The caller repeats that every few seconds.
+     *
+     * @throws StoreException when the store cannot be read
+     */
+    default void ping() throws StoreException {
+        owner();
+    }
 
     /**
      * Reads the owner of the store in the format of {@link Owner#text}; empty if the store has no owner.

@@ -1,5 +1,7 @@
 package io.heliograph.kv;
 
+import java.util.Optional;
+
 /** Which stored revisions a write set may replace. It never replaces a newer one. */
 public enum WriteCondition {
 
@@ -9,17 +11,21 @@ public enum WriteCondition {
     /** Also the same revision: a repair overwrites manual changes, which leave the revision as it was. */
     OLDER_OR_SAME;
 
-    /** Whether a write set with revision {@code ours} may replace the revision {@code found} in the store. */
-    public boolean allows(Revision ours, Revision found) {
-        return ours.isNewerThan(found) || (this == OLDER_OR_SAME && ours.equals(found));
+    /** The highest revision in a store that a write set may replace. */
+    public Revision highestAllowed(Revision ours) {
+        return this == OLDER_OR_SAME ? ours : new Revision(ours.value() - 1);
     }
 
     /**
-     * The result for a write set that may not be written: already current, or fenced.
+     * Compares a write set with its fence.
      *
-     * @param found the revision in the store
+     * @param found the fence in the store; {@link Revision#NONE} if there is none
+     * @return empty if it may be written; otherwise its result: already current, or fenced
      */
-    public StoreResult resultWithoutWrite(Revision ours, Revision found) {
-        return found.equals(ours) ? new StoreResult.AlreadyCurrent() : new StoreResult.Fenced(found);
+    public Optional<StoreResult> refusal(Revision ours, Revision found) {
+        if (!found.isNewerThan(highestAllowed(ours))) {
+            return Optional.empty();
+        }
+        return Optional.of(found.equals(ours) ? new StoreResult.AlreadyCurrent() : new StoreResult.Fenced(found));
     }
 }

@@ -3,6 +3,7 @@ package io.heliograph.kv.consul;
 import com.orbitz.consul.model.kv.Value;
 import io.heliograph.kv.Deadline;
 import io.heliograph.kv.Entry;
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteCondition;
@@ -193,7 +194,7 @@ final class ConsulDelivery {
     private static boolean confirms(ConsulTransaction transaction, Map<String, Long> modifyIndexes) {
         return transaction.writes().stream()
                 .map(PendingWrite::set)
-                .map(set -> set.isDeletion() ? ConsulTransaction.tombstone(set.head()) : set.head())
+                .map(set -> set.isDeletion() ? Fences.tombstoneKey(set.head()) : set.head())
                 .allMatch(modifyIndexes::containsKey);
     }
 
@@ -223,7 +224,7 @@ final class ConsulDelivery {
                     sets.stream()
                             .map(WriteSet::head)
                             .filter(head -> revision(heads.found().get(head)).equals(Revision.NONE))
-                            .map(ConsulTransaction::tombstone)
+                            .map(Fences::tombstoneKey)
                             .toList(),
                     deadline);
             sets.forEach(set -> compare(set, heads, tombstones).ifPresent(newer::add));
@@ -235,7 +236,7 @@ final class ConsulDelivery {
     }
 
     private Optional<PendingWrite> compare(WriteSet set, HeadReader heads, HeadReader tombstones) {
-        String tombstoneKey = ConsulTransaction.tombstone(set.head());
+        String tombstoneKey = Fences.tombstoneKey(set.head());
         StoreResult unreadable = heads.rejected().get(set.head());
         if (unreadable == null) {
             unreadable = tombstones.rejected().get(tombstoneKey);
@@ -246,10 +247,10 @@ final class ConsulDelivery {
         }
         Value head = heads.found().get(set.head());
         Value tombstone = tombstones.found().get(tombstoneKey);
-        // a head that was created manually after a deletion has no revision: the tombstone is still the fence
-        Revision found = revision(head).equals(Revision.NONE) ? revision(tombstone) : revision(head);
-        if (!condition.allows(set.revision(), found)) {
-            settle(set, condition.resultWithoutWrite(set.revision(), found));
+        Optional<StoreResult> refusal =
+                condition.refusal(set.revision(), Fences.of(revision(head), revision(tombstone)));
+        if (refusal.isPresent()) {
+            settle(set, refusal.get());
             return Optional.empty();
         }
         return Optional.of(PendingWrite.of(

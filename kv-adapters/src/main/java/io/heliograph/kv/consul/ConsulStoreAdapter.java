@@ -2,6 +2,7 @@ package io.heliograph.kv.consul;
 
 import com.orbitz.consul.model.kv.Value;
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.ReadLimitExceededException;
@@ -171,7 +172,7 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     @Override
     public Revision highestFence() throws StoreException {
         try {
-            return http.read(ConsulTransaction.tombstone(""), true).stream()
+            return http.read(Fences.TOMBSTONES, true).stream()
                     .map(ConsulStoreAdapter::revisionOf)
                     .max(Comparator.comparingLong(Revision::value))
                     .orElse(Revision.NONE);

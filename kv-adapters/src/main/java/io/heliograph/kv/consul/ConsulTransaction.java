@@ -1,7 +1,7 @@
 package io.heliograph.kv.consul;
 
 import io.heliograph.kv.Entry;
-import io.heliograph.kv.Limits;
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.WriteSet;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,8 +29,6 @@ record ConsulTransaction(List<PendingWrite> writes) {
 
     /** Reserved for the brackets and the operation that checks the owner. */
     static final int OVERHEAD_BYTES = 1024;
-
-    private static final String TOMBSTONES = Limits.RESERVED + "/tombstone/";
 
     ConsulTransaction {
         writes = List.copyOf(writes);
@@ -62,7 +60,7 @@ record ConsulTransaction(List<PendingWrite> writes) {
         private static List<String> write(WriteSet set, long headIndex, long tombstoneIndex) {
             List<String> operations = new ArrayList<>();
             if (headIndex == 0) {
-                String tombstone = tombstone(set.head());
+                String tombstone = Fences.tombstoneKey(set.head());
                 operations.add(tombstoneIndex == 0 ? checkNotExists(tombstone) : deleteCas(tombstone, tombstoneIndex));
             }
             long flags = set.revision().value();
@@ -77,7 +75,7 @@ record ConsulTransaction(List<PendingWrite> writes) {
 
         private static List<String> deletion(WriteSet set, long headIndex, long tombstoneIndex) {
             List<String> operations = new ArrayList<>();
-            String tombstone = tombstone(set.head());
+            String tombstone = Fences.tombstoneKey(set.head());
             long flags = set.revision().value();
             if (headIndex == 0) {
                 operations.add(checkNotExists(set.head()));
@@ -124,11 +122,6 @@ record ConsulTransaction(List<PendingWrite> writes) {
     String json(String... first) {
         return Stream.concat(Stream.of(first), writes.stream().map(PendingWrite::operations))
                 .collect(Collectors.joining(",", "[", "]"));
-    }
-
-    /** Key of the tombstone of {@code head}: an empty key whose Flags are the fence while the head does not exist. */
-    static String tombstone(String head) {
-        return TOMBSTONES + head;
     }
 
     /** Reads a key. The transaction fails if the key does not exist. */

@@ -1,5 +1,6 @@
 package io.heliograph.kv.jdbc;
 
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
@@ -19,8 +20,6 @@ import java.util.Optional;
  * outside of the range of revisions counts as {@link Revision#NONE}.
  */
 final class KvTable {
-
-    private static final String TOMBSTONES = Limits.RESERVED + "/tombstone/";
 
     /** Rows that are in memory at the same time. */
     private static final int FETCH_ROWS = 32;
@@ -56,15 +55,10 @@ final class KvTable {
         updateOwner = "update " + table
                 + " set store_value = ?, last_updated = current_timestamp where store_key = ? and store_value = ?";
         selectRevisions = "select store_key, revision from " + table + " where store_key in ";
-        selectHighest = "select max(revision) from " + table + " where store_key like '" + TOMBSTONES
+        selectHighest = "select max(revision) from " + table + " where store_key like '" + Fences.TOMBSTONES
                 + "%' and revision <= " + Revision.MAX_VALUE;
         selectAll = "select store_key, " + VALUE + ", revision from " + table;
         selectBelow = selectAll + " where store_key = ? or store_key like ? escape '!'";
-    }
-
-    /** Key of the row that keeps the fence of a deleted head. */
-    static String tombstone(String head) {
-        return TOMBSTONES + head;
     }
 
     /**

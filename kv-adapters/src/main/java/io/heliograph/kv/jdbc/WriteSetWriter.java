@@ -1,5 +1,6 @@
 package io.heliograph.kv.jdbc;
 
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
@@ -105,7 +106,7 @@ final class WriteSetWriter {
                 .toList();
         return table.revisions(
                 connection,
-                Stream.concat(heads.stream(), heads.stream().map(KvTable::tombstone))
+                Stream.concat(heads.stream(), heads.stream().map(Fences::tombstoneKey))
                         .toList());
     }
 
@@ -117,12 +118,12 @@ final class WriteSetWriter {
         List<Row> withoutRevision = new ArrayList<>();
         List<String> tombstones = new ArrayList<>();
         for (Row row : notUpdated) {
-            Revision fence = fenceOf(row.key(), found);
-            if (!condition.allows(row.revision(), fence)) {
-                results.put(row.key(), condition.resultWithoutWrite(row.revision(), fence));
+            Optional<StoreResult> refusal = condition.refusal(row.revision(), fenceOf(row.key(), found));
+            if (refusal.isPresent()) {
+                results.put(row.key(), refusal.get());
                 continue;
             }
-            String tombstone = KvTable.tombstone(row.key());
+            String tombstone = Fences.tombstoneKey(row.key());
             if (found.containsKey(tombstone)) {
                 tombstones.add(tombstone);
             }
@@ -133,10 +134,9 @@ final class WriteSetWriter {
         table.delete(connection, tombstones);
     }
 
-    /** The head's revision. A head that was created manually after a deletion has none: its tombstone still counts. */
     private static Revision fenceOf(String head, Map<String, Revision> found) {
-        Revision own = found.getOrDefault(head, Revision.NONE);
-        return own.equals(Revision.NONE) ? found.getOrDefault(KvTable.tombstone(head), Revision.NONE) : own;
+        return Fences.of(
+                found.getOrDefault(head, Revision.NONE), found.getOrDefault(Fences.tombstoneKey(head), Revision.NONE));
     }
 
     private static void requireNone(List<Row> changed) throws SQLException {
@@ -162,12 +162,10 @@ final class WriteSetWriter {
     private void delete(List<WriteSet> deletions, Map<String, Revision> found) throws SQLException {
         List<WriteSet> allowed = new ArrayList<>();
         for (WriteSet set : deletions) {
-            Revision fence = fenceOf(set.head(), found);
-            if (!condition.allows(set.revision(), fence)) {
-                results.put(set.head(), condition.resultWithoutWrite(set.revision(), fence));
-            } else {
+            Optional<StoreResult> refusal = condition.refusal(set.revision(), fenceOf(set.head(), found));
+            results.put(set.head(), refusal.orElse(new StoreResult.Delivered()));
+            if (refusal.isEmpty()) {
                 allowed.add(set);
-                results.put(set.head(), new StoreResult.Delivered());
             }
         }
         List<Row> existing = heads(
@@ -177,7 +175,7 @@ final class WriteSetWriter {
                 connection,
                 allowed.stream().flatMap(set -> set.keys().stream().skip(1)).toList());
         Map<Boolean, List<Row>> tombstones = allowed.stream()
-                .map(set -> new Row(KvTable.tombstone(set.head()), "", set.revision()))
+                .map(set -> new Row(Fences.tombstoneKey(set.head()), "", set.revision()))
                 .collect(Collectors.partitioningBy(row -> found.containsKey(row.key())));
         table.update(connection, Objects.requireNonNull(tombstones.get(true)));
         table.insert(connection, Objects.requireNonNull(tombstones.get(false)));

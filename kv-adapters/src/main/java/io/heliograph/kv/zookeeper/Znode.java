@@ -13,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  */
 record Znode(@Nullable String text, int version) {
 
-    private static final int MAX_DIGITS = 16;
-
     /**
      * What is known of a node before its data is read.
      *
@@ -34,10 +32,6 @@ record Znode(@Nullable String text, int version) {
 
     /** The revision in a fence node. Nodes that are only parents of fences have none. */
     Revision revision() {
-        if (text == null || !text.matches("[0-9]{1," + MAX_DIGITS + "}")) {
-            return Revision.NONE;
-        }
-        long number = Long.parseLong(text);
-        return number > Revision.MAX_VALUE ? Revision.NONE : new Revision(number);
+        return text == null ? Revision.NONE : Revision.parse(text);
     }
 }

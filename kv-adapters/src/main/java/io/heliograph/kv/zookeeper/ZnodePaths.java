@@ -1,5 +1,6 @@
 package io.heliograph.kv.zookeeper;
 
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import java.util.ArrayList;
@@ -15,9 +16,6 @@ import org.apache.zookeeper.data.ACL;
  * @param acl ACL for new nodes
  */
 record ZnodePaths(String root, List<ACL> acl) {
-
-    /** Parent of all fences. The fence of a write set has its head as relative path. */
-    private static final String FENCES = Limits.RESERVED + "/fence";
 
     /** ZooKeeper's own top-level node. */
     private static final String SYSTEM = "zookeeper";
@@ -42,12 +40,12 @@ record ZnodePaths(String root, List<ACL> acl) {
     }
 
     String fence(String head) {
-        return root + "/" + FENCES + "/" + head;
+        return root + "/" + Fences.fenceKey(head);
     }
 
     /** The parent of all fences. */
     String fences() {
-        return root + "/" + FENCES;
+        return root + "/" + Fences.FENCES;
     }
 
     String owner() {

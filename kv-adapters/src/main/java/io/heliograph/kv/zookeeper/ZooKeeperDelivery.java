@@ -180,15 +180,16 @@ final class ZooKeeperDelivery {
             Znode fence = read.fence().value(limit);
             Revision found = fence == null ? Revision.NONE : fence.revision();
             WriteSet set = read.set();
+            Optional<StoreResult> refusal = condition.refusal(set.revision(), found);
             if (error != Code.OK) {
                 results.put(set.head(), ErrorCodes.whileReading(error));
-            } else if (condition.allows(set.revision(), found)) {
+            } else if (refusal.isEmpty()) {
                 plans.add(
                         set.isDeletion()
                                 ? WritePlan.deletion(set, paths, fence, read.childCounts(limit))
                                 : WritePlan.of(set, paths, fence, read.missing(limit)));
             } else {
-                results.put(set.head(), condition.resultWithoutWrite(set.revision(), found));
+                results.put(set.head(), refusal.get());
             }
         }
         return plans;

@@ -235,11 +235,7 @@ public final class Daemon implements AutoCloseable {
                 configuration.kv().masterPrefix());
         delivery.start();
         topology.start();
-        parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, () -> {
-            if (!topology.kinds().isEmpty()) {
-                deliveryCheck.problems();
-            }
-        }));
+        parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, topology::undeliverable));
         startTasks(node, writes, parts);
         parts.add(new PeriodicTask(
                         "newer-masters",

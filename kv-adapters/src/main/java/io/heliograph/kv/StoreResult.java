@@ -19,7 +19,8 @@ public sealed interface StoreResult {
         CONFLICT(Conflict.class),
         UNAVAILABLE(Unavailable.class),
         INDETERMINATE(Indeterminate.class),
-        REJECTED(Rejected.class);
+        REJECTED(Rejected.class),
+        UNPUBLISHABLE(Unpublishable.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.result, type -> type));
@@ -85,4 +86,12 @@ public sealed interface StoreResult {
      * @param reason the store's error, one line, no secrets
      */
     record Rejected(String reason) implements StoreResult {}
+
+    /**
+     * The store works, but cannot publish this master. It names no other master of the cluster either. Other clusters are not affected.
+     *
+     * @param reason the cause and the remedy, one line; "it" is the cluster
+     * @param wasPublished whether the store has had this cluster before, so that applications may depend on it
+     */
+    record Unpublishable(String reason, boolean wasPublished) implements StoreResult {}
 }

@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -117,6 +118,19 @@ final class Backlog {
         parked.add(head);
     }
 
+    /** Makes up to {@code limit} of these parked heads due, those that were parked first. Returns whether there was one. */
+    synchronized boolean unpark(int limit, Predicate<HeadState> isWanted) {
+        List<String> names = parked.stream()
+                .filter(isWanted)
+                .limit(limit)
+                .map(head -> head.name)
+                .toList();
+        if (!names.isEmpty()) {
+            add(names);
+        }
+        return !names.isEmpty();
+    }
+
     /**
      * Waits until a head is due, or until the timeout. May return early.
      *
@@ -154,11 +168,12 @@ final class Backlog {
         return due.size() + fresh.size() + parked.size();
     }
 
-    /** How long the oldest head has been waiting, 0 if none is. */
+    /** How long the oldest head has been waiting for the store, 0 if none is. */
     synchronized long lagMillis() {
         long now = clock.millis();
         long oldest = Stream.of(due, fresh, parked)
                 .flatMap(Set::stream)
+                .filter(head -> head.unpublishable == null)
                 .mapToLong(head -> head.waitingSince)
                 .min()
                 .orElse(now);

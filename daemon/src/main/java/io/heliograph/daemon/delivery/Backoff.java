@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
 final class Backoff {
 
     static final Duration FIRST = Duration.ofMillis(100);
-    static final Duration CAP = Duration.ofSeconds(5);
+    static final Duration CAP = Duration.ofSeconds(1);
 
     private final RandomGenerator random;
     private int failures;

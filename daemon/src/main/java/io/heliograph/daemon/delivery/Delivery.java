@@ -7,6 +7,7 @@ import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
+import io.heliograph.kv.StoreResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -303,6 +304,18 @@ public final class Delivery implements AutoCloseable {
         Map<String, List<PendingHead>> pending = new LinkedHashMap<>();
         workers.forEach((name, worker) -> pending.put(name, worker.pending(limit)));
         return pending;
+    }
+
+    /** By head, why a store cannot publish some masters; up to {@code limit}. Empty if there is no such store. */
+    public Map<String, StoreResult.Unpublishable> unpublishable(String store, int limit) {
+        DeliveryWorker worker = workers.get(store);
+        return worker == null ? Map.of() : worker.unpublishable(limit);
+    }
+
+    /** The revision of a head that a store is known to hold; {@link Revision#NONE} if that is unknown, or the store has no master for it. */
+    public Revision held(String store, String head) {
+        DeliveryWorker worker = workers.get(store);
+        return worker == null ? Revision.NONE : worker.held(head);
     }
 
     /** For each store, whether it is known to hold all these heads, at these revisions or newer ones, without drift. */

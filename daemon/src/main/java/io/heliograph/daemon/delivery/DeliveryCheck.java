@@ -4,9 +4,11 @@ import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +24,7 @@ import java.util.stream.Collectors;
 public final class DeliveryCheck {
 
     /** Between two periodic calls of {@link #problems}, from which this node learns the stores of a node before that node fails. */
-    public static final Duration PAUSE = Duration.ofSeconds(10);
+    public static final Duration PAUSE = Duration.ofSeconds(5);
 
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration QUERY_TIMEOUT = CATCH_UP_TIMEOUT.plusSeconds(1);
@@ -32,18 +34,30 @@ public final class DeliveryCheck {
      * @param isCurrent whether the node has applied the leader's commit index in time
      * @param stores for each store, why it would not receive a write; empty if it would. The key is the same on all writers of a store:
      *     {@code NODE/STORE}, or {@code @DATACENTER} for a Consul datacenter that nodes reach through their own agents
+     * @param receipts what the node knows of each node, so that a restart of one node loses nothing
      */
-    private record Report(boolean isCurrent, Map<String, String> stores) {}
+    private record Report(boolean isCurrent, Map<String, String> stores, Map<String, LastReceipt> receipts) {}
+
+    /**
+     * What is known of a node.
+     *
+     * @param stores those of its last report
+     * @param receivedUpTo the applied index of the observer when that data centre was last seen to receive
+     */
+    private record LastReceipt(Set<String> stores, long receivedUpTo) {
+        LastReceipt newer(LastReceipt other) {
+            return other.receivedUpTo > receivedUpTo ? other : this;
+        }
+    }
 
     private final ReplicatedLog log;
     private final Delivery delivery;
     private final String internalStore;
     private final GroupQuery<String, Report> query;
-    /** The stores in the last report of each node. */
-    private final Map<String, Set<String>> storesByNode = new ConcurrentHashMap<>();
+    private final Map<String, LastReceipt> receipts = new ConcurrentHashMap<>();
 
-    /** For each node, this node's applied index when that data centre was last known to receive. */
-    private final Map<String, Long> receivedUpTo = new ConcurrentHashMap<>();
+    /** The nodes that did not respond or lagged in the last call of {@link #problems}, and for which no other node writes. */
+    private volatile Set<String> cutOff = Set.of();
 
     /** @param internalStore name of the store that no proxy reads */
     public DeliveryCheck(ReplicatedLog log, Delivery delivery, String internalStore) {
@@ -67,7 +81,8 @@ public final class DeliveryCheck {
                         isUp && store.lagMillis() <= MAX_LAG.toMillis() ? "" : "the store " + name + " " + problem);
             }
         }
-        return log.catchUp(CATCH_UP_TIMEOUT).handle((index, failure) -> new Report(failure == null, stores));
+        return log.catchUp(CATCH_UP_TIMEOUT)
+                .handle((index, failure) -> new Report(failure == null, stores, Map.copyOf(receipts)));
     }
 
     /** Queries all nodes, and returns one line for each node or store that would keep the old master. Blocks for up to three seconds. */
@@ -76,8 +91,10 @@ public final class DeliveryCheck {
         Map<String, Optional<Report>> reports = new TreeMap<>();
         query.broadcast("", QUERY_TIMEOUT).join().forEach((member, report) -> {
             reports.put(member.id(), report);
-            report.ifPresent(each -> storesByNode.put(member.id(), each.stores.keySet()));
+            report.ifPresent(each ->
+                    each.receipts.forEach((node, receipt) -> receipts.merge(node, receipt, LastReceipt::newer)));
         });
+        receipts.keySet().retainAll(reports.keySet());
         Set<String> receiving = reports.values().stream()
                 .flatMap(Optional::stream)
                 .filter(Report::isCurrent)
@@ -86,38 +103,47 @@ public final class DeliveryCheck {
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         List<String> problems = new ArrayList<>();
+        Set<String> missing = new HashSet<>();
         reports.forEach((node, report) -> {
-            if (report.filter(Report::isCurrent).isPresent() || isCovered(node, receiving)) {
-                receivedUpTo.put(node, applied);
-            }
             if (report.filter(Report::isCurrent).isPresent()) {
+                Set<String> stores = report.get().stores.keySet();
+                receipts.compute(
+                        node,
+                        (unused, last) -> new LastReceipt(
+                                stores, last == null || receiving.containsAll(stores) ? applied : last.receivedUpTo));
                 report.get().stores.forEach((id, problem) -> {
                     if (!receiving.contains(id)) {
                         problems.add(problem + ", and would keep the old master");
                     }
                 });
-            } else if (!isCovered(node, receiving)) {
+            } else if (isCovered(node, receiving)) {
+                receipts.computeIfPresent(node, (unused, last) -> new LastReceipt(last.stores, applied));
+            } else {
+                missing.add(node);
                 problems.add("the node " + node + (report.isEmpty() ? " does not respond" : " lags behind the leader")
                         + ", so that its data centre would keep the old master");
             }
         });
+        cutOff = missing;
         return problems;
     }
 
     /**
-     * Whether a data centre may have missed this log entry: no call of {@link #problems} since has found its node, or another writer of its
-     * stores, at work. False if no earlier call has either, or the node has only its internal store.
+     * For a data centre that is cut off, the last index in the log that it is known to have received. Empty for any other, for one that no running node has
+     * ever seen, and for one that has only its internal store.
      */
-    public boolean mayHaveMissed(String node, long index) {
-        return !storesByNode.getOrDefault(node, Set.of()).isEmpty()
-                && receivedUpTo.getOrDefault(node, Long.MAX_VALUE) < index;
+    public OptionalLong lastIndexIfCutOff(String node) {
+        LastReceipt last = receipts.get(node);
+        return last != null && !last.stores.isEmpty() && cutOff.contains(node)
+                ? OptionalLong.of(last.receivedUpTo)
+                : OptionalLong.empty();
     }
 
     /** Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer is enough. */
     private boolean isCovered(String node, Set<String> receiving) {
-        Set<String> stores = storesByNode.get(node);
-        return stores == null
+        LastReceipt last = receipts.get(node);
+        return last == null
                 ? receiving.stream().anyMatch(id -> id.startsWith(node + "/") || id.equals("@" + node))
-                : !stores.isEmpty() && receiving.containsAll(stores);
+                : !last.stores.isEmpty() && receiving.containsAll(last.stores);
     }
 }

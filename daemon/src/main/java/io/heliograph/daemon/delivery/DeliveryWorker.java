@@ -13,6 +13,7 @@ import io.heliograph.kv.StoreResult.Fenced;
 import io.heliograph.kv.StoreResult.Indeterminate;
 import io.heliograph.kv.StoreResult.Rejected;
 import io.heliograph.kv.StoreResult.Unavailable;
+import io.heliograph.kv.StoreResult.Unpublishable;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -46,8 +48,8 @@ final class DeliveryWorker {
     static final int BATCH = 128;
     static final Duration PARKED_PAUSE = Duration.ofSeconds(60);
 
-    /** A store that has just started may reject what it accepts a moment later. */
-    private static final Duration REJECTED_PAUSE = Duration.ofSeconds(1);
+    /** Between two attempts with one of the write sets that the store has refused; see {@link #retryRefused}. */
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration POISON_PAUSE = Duration.ofSeconds(5);
 
@@ -83,6 +85,9 @@ final class DeliveryWorker {
 
     /** When {@link #blankStored} looks for masters in the store again, by {@link #clock}. */
     private long blankDueMillis = Long.MIN_VALUE;
+
+    /** When {@link #retryRefused} is due, by {@link #clock}. */
+    private long retryDueMillis;
 
     /** Whether this node has no quorum, and a standby writer keeps the store current. */
     private volatile boolean isStandbyActive;
@@ -230,7 +235,24 @@ final class DeliveryWorker {
         return writeNextBatch();
     }
 
+    /**
+     * No event tells that a permission has been granted, or a login repaired. So the refused write sets take turns, one a second, and as soon as
+     * the store accepts one, all are retried.
+     */
+    private void retryRefused() {
+        if (clock.millis() < retryDueMillis) {
+            return;
+        }
+        // separate turns, so that lasting refusals do not delay a master that was rejected once
+        boolean hasRejected = backlog.unpark(1, head -> head.isRefused() && head.rejection != null);
+        boolean hasOthers = backlog.unpark(1, head -> head.isRefused() && head.rejection == null);
+        if (hasRejected || hasOthers) {
+            retryDueMillis = clock.millis() + RETRY_INTERVAL.toMillis();
+        }
+    }
+
     private Duration writeNextBatch() {
+        retryRefused();
         List<Write> batch = nextBatch();
         if (batch.isEmpty()) {
             return Duration.ZERO;
@@ -453,8 +475,12 @@ final class DeliveryWorker {
     private boolean settleResponse(Write write, StoreResult result) {
         HeadState head = write.head;
         poison.responded(head);
-        head.timesRejected = result instanceof Rejected ? head.timesRejected + 1 : 0;
+        boolean wasRefused = head.isRefused();
+        health.setUnpublishable(head, result instanceof Unpublishable unpublishable ? unpublishable : null);
         if (result instanceof Delivered || result instanceof AlreadyCurrent) {
+            if (wasRefused) {
+                backlog.unpark(Integer.MAX_VALUE, HeadState::isRefused);
+            }
             if (result instanceof Delivered && head.needsRepair) {
                 metrics.repaired(store.name());
             }
@@ -470,9 +496,12 @@ final class DeliveryWorker {
             head.settle();
             park(write, PARKED_PAUSE);
         } else if (result instanceof Rejected rejected) {
-            Duration pause = pause(REJECTED_PAUSE, head.timesRejected);
-            health.rejected(head, write.set, rejected.reason(), pause.toSeconds());
-            park(write, pause);
+            health.rejected(head, write.set, rejected.reason());
+            park(write, PARKED_PAUSE);
+        } else if (result instanceof Unpublishable) {
+            health.settled(head);
+            head.settle();
+            park(write, PARKED_PAUSE);
         } else if (result instanceof Conflict conflict) {
             health.conflicted(head, conflict.detail());
             return false;
@@ -490,10 +519,8 @@ final class DeliveryWorker {
             health.failed(cause);
             return false;
         }
-        Duration pause = pause(POISON_PAUSE, write.head.timesPoison);
-        String reason = "this write set times out while others succeed: " + cause;
-        health.rejected(write.head, write.set, reason, pause.toSeconds());
-        park(write, pause);
+        health.rejected(write.head, write.set, "this write set times out while others succeed: " + cause);
+        park(write, pause(POISON_PAUSE, write.head.timesPoison));
         return true;
     }
 
@@ -506,6 +533,9 @@ final class DeliveryWorker {
     /** Retries the head after the pause, or at once if it has a newer write set. */
     private void park(Write write, Duration pause) {
         backlog.park(write.head, pause);
+        if (retryDueMillis <= clock.millis()) {
+            retryDueMillis = clock.millis() + RETRY_INTERVAL.toMillis();
+        }
         Optional<WriteSet> now = desiredState().get(write.head.name);
         if (now.filter(set -> set.revision().isNewerThan(write.set.revision())).isPresent()
                 || !desiredState().inherited(write.head.name).equals(Optional.ofNullable(write.inherited))) {
@@ -550,6 +580,24 @@ final class DeliveryWorker {
                 .limit(limit)
                 .map(set -> new PendingHead(set.head(), set.revision(), delivered(heads.get(set.head()))))
                 .toList();
+    }
+
+    /** By head, why the store cannot publish some masters; up to {@code limit}. */
+    Map<String, Unpublishable> unpublishable(int limit) {
+        Map<String, Unpublishable> found = new TreeMap<>();
+        for (HeadState head : heads.values()) {
+            Unpublishable problem = head.unpublishable;
+            if (problem != null && found.size() < limit) {
+                found.put(head.name, problem);
+            }
+        }
+        return found;
+    }
+
+    /** The revision of a head that the store is known to hold; none if that is unknown, or the store names no master for it. */
+    Revision held(String name) {
+        HeadState head = heads.get(name);
+        return head == null || head.unpublishable != null ? Revision.NONE : delivered(head);
     }
 
     private static Revision delivered(@Nullable HeadState head) {

@@ -87,6 +87,9 @@ final class DriftCheck {
     /** When the next liveness check is due, unless another request reaches the store first. */
     private long livenessDueMillis;
 
+    /** Whether no watch is open, because the last full scan had no write set. The first delivery then causes a full scan. */
+    private boolean isUnwatched;
+
     private @Nullable RunningScan running;
     /** Why the last scan could not compare the store, or why some services are not published; empty if neither. */
     private volatile String problem = "";
@@ -122,7 +125,11 @@ final class DriftCheck {
         } else if (running == null && isIdle && !changedKeys.isEmpty() && clock.millis() >= partialDueMillis) {
             startPartial();
         } else if (running == null && isIdle && clock.millis() >= livenessDueMillis) {
-            start(true, List.of());
+            if (isUnwatched && delivered().findAny().isPresent()) {
+                start(true);
+            } else {
+                start(true, List.of());
+            }
         }
         RunningScan finished = running;
         if (finished == null || !finished.result.isDone()) {
@@ -143,6 +150,7 @@ final class DriftCheck {
             return;
         }
         changedKeys.clear();
+        isUnwatched = delivered.isEmpty();
         start(false, delivered);
     }
 
@@ -188,7 +196,7 @@ final class DriftCheck {
     private ScanResult scan(boolean isPartial, List<WriteSet> delivered) {
         boolean isUp = false;
         try {
-            store.adapter().owner();
+            store.adapter().ping();
             isUp = true;
             return new ScanResult(findDrift(isPartial, delivered), "", false);
         } catch (StoreException | RuntimeException | LinkageError | StackOverflowError e) {
@@ -223,7 +231,7 @@ final class DriftCheck {
             }
             problem = "not verified: " + result.problem;
             if (result.isOutage) {
-                livenessDueMillis = clock.millis() + RETRY.toMillis();
+                livenessDueMillis = clock.millis() + Backoff.CAP.toMillis();
                 runWithin(RETRY);
             }
             Optional<String> outage = result.isOutage ? Optional.of(result.problem) : Optional.empty();

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.delivery;
 
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.StoreResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,9 @@ final class HeadState {
     /** Why the store rejects the write set; null if it does not. */
     volatile @Nullable String rejection;
 
+    /** Why the store cannot publish this master; null if it can. That is no fault of the store. */
+    volatile StoreResult.@Nullable Unpublishable unpublishable;
+
     /** When the head became due, in milliseconds of the clock. Parking does not change it. */
     long waitingSince;
 
@@ -47,9 +51,6 @@ final class HeadState {
     /** How many times in a row the {@link PoisonWriteDetector} found this head to be poison. */
     int timesPoison;
 
-    /** How many times in a row the store rejected the write set. */
-    int timesRejected;
-
     HeadState(String name) {
         this.name = name;
     }
@@ -65,5 +66,10 @@ final class HeadState {
         drift = null;
         needsRepair = false;
         isSettledSinceScan = true;
+    }
+
+    /** Whether the store has responded to the write set, and has not taken it. Unlike a poison write, it is cheap to retry. */
+    boolean isRefused() {
+        return timesPoison == 0 && (rejection != null || fencedBy != null || unpublishable != null);
     }
 }

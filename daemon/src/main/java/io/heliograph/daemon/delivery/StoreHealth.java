@@ -1,6 +1,7 @@
 package io.heliograph.daemon.delivery;
 
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import java.util.Collection;
 import java.util.HashSet;
@@ -89,19 +90,26 @@ final class StoreHealth {
     }
 
     /** The store rejected a write set. Logs each reason once, until no head is rejected any more. */
-    void rejected(HeadState head, WriteSet set, String reason, long retrySeconds) {
+    void rejected(HeadState head, WriteSet set, String reason) {
         lastError = head.name + ": " + reason;
         mark(head, null, reason);
         if (logged.size() < MAX_REASONS && logged.add(reason)) {
             LOG.warn(
-                    "Store {} rejects {} at revision {}: {}; retrying in {} s. Further rejections for this reason are not"
+                    "Store {} rejects {} at revision {}: {}; retrying. Further rejections for this reason are not"
                             + " logged",
                     store,
                     head.name,
                     set.revision(),
-                    reason,
-                    retrySeconds);
+                    reason);
         }
+    }
+
+    /** Records why the store cannot publish a master, or null if it can. Logs each new reason. */
+    void setUnpublishable(HeadState head, StoreResult.@Nullable Unpublishable problem) {
+        if (problem != null && !problem.equals(head.unpublishable)) {
+            LOG.warn("Store {} cannot publish {}: {}", store, head.name, problem.reason());
+        }
+        head.unpublishable = problem;
     }
 
     /** The store holds a newer revision. Logs the first fenced head only. */

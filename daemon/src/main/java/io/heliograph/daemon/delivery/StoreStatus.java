@@ -39,7 +39,7 @@ public record StoreStatus(
         UP,
         /** The store holds newer revisions of some write sets and rejects this group's. */
         FENCED,
-        /** The store rejected some write sets. They are retried about once a minute. */
+        /** The store rejected some write sets. They are retried in turn, one a second. */
         PARKED,
         /** The store does not respond. */
         DOWN;

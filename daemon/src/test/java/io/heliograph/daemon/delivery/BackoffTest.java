@@ -15,7 +15,7 @@ class BackoffTest {
         long full = 100;
         for (int failure = 0; failure < 100; failure++) {
             assertThat(backoff.next().toMillis()).isBetween(full / 2, full);
-            full = Math.min(5000, full * 2);
+            full = Math.min(1000, full * 2);
         }
     }
 

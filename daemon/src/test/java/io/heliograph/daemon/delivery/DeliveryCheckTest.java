@@ -65,15 +65,18 @@ class DeliveryCheckTest {
         long before = trio.dc1.log.status().lastApplied();
         trio.dc3.log.close();
         trio.setMaster("orders", "db2:3306");
-        long after = trio.dc1.log.status().lastApplied();
 
         expect("the node dc3 does not respond");
-        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", before)).isFalse();
-        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", after)).isTrue();
+        assertThat(trio.dc1.deliveryCheck.lastIndexIfCutOff("dc3")).hasValue(before);
+
+        trio.dc2.deliveryCheck.problems();
+        assertThat(trio.dc2.deliveryCheck.lastIndexIfCutOff("dc3"))
+                .as("on a node that has never seen it")
+                .hasValue(before);
 
         put(trio.dc2, "other", new FakeStore(), "dc3/consul");
         expect();
-        assertThat(trio.dc1.deliveryCheck.mayHaveMissed("dc3", after)).isFalse();
+        assertThat(trio.dc1.deliveryCheck.lastIndexIfCutOff("dc3")).isEmpty();
     }
 
     @Test

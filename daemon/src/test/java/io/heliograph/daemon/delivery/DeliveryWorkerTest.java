@@ -9,6 +9,7 @@ import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoreResult.Conflict;
 import io.heliograph.kv.StoreResult.Fenced;
 import io.heliograph.kv.StoreResult.Indeterminate;
@@ -17,8 +18,10 @@ import io.heliograph.kv.StoreResult.Unavailable;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -103,7 +106,7 @@ class DeliveryWorkerTest {
         long full = 100;
         for (int i = 0; i < 12; i++) {
             assertThat(worker.step().toMillis()).isBetween(full / 2, full);
-            full = Math.min(5000, full * 2);
+            full = Math.min(1000, full * 2);
         }
         assertThat(store.batches().get(0)).hasSize(2);
         assertThat(store.batches().stream().skip(1).flatMap(List::stream).map(WriteSet::head))
@@ -219,19 +222,43 @@ class DeliveryWorkerTest {
     }
 
     @Test
-    void when_a_store_rejects_a_write_for_an_hour_then_it_is_retried_once_a_minute() {
+    void when_a_store_has_rejected_writes_for_an_hour_then_all_are_delivered_within_a_second_of_the_repair() {
         store.respondWith((s, set) -> new Rejected("permission denied"));
-        state.put("k", "ours");
+        IntStream.range(0, 20).forEach(i -> state.put("k" + i, "ours"));
         for (int second = 0; second < 3_600; second++) {
             worker.step();
             clock.advance(Duration.ofSeconds(1));
         }
-        assertThat(store.attempts()).isBetween(60, 66);
+        assertThat(store.attempts()).as("one a second, whatever their number").isBetween(3_600, 3_620);
+
         store.heal();
-        clock.advance(MINUTE);
         worker.step();
+        worker.step();
+
         assertThat(store.sets()).isEqualTo(state.writeSets());
         assertThat(worker.status().state()).isEqualTo(State.UP);
+    }
+
+    @Test
+    void when_a_master_is_unpublishable_then_the_store_stays_up_and_takes_it_as_soon_as_it_can() {
+        StoreResult.Unpublishable problem = new StoreResult.Unpublishable("the name is taken", false);
+        store.respondWith((s, set) -> set.head().equals("bad") ? problem : s.write(set));
+        state.put("bad", "1");
+        state.put("good", "1");
+        worker.step();
+        clock.advance(MINUTE);
+        worker.step();
+
+        assertThat(worker.unpublishable(10)).isEqualTo(Map.of("bad", problem));
+        assertThat(worker.isHeld("bad", state.writeSet("bad").revision())).isFalse();
+        assertThat(worker.status().state()).isEqualTo(State.UP);
+        assertThat(worker.status().lagMillis()).isZero();
+
+        store.heal();
+        clock.advance(Duration.ofSeconds(1));
+        worker.step();
+        assertThat(store.sets()).isEqualTo(state.writeSets());
+        assertThat(worker.unpublishable(10)).isEmpty();
     }
 
     @Test

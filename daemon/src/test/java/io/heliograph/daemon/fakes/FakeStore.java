@@ -118,8 +118,9 @@ public final class FakeStore implements StoreAdapter {
         }
         WriteSet before = sets.get(set.head());
         Revision found = before == null ? Revision.NONE : before.revision();
-        if (!condition.allows(set.revision(), found)) {
-            return condition.resultWithoutWrite(set.revision(), found);
+        Optional<StoreResult> refusal = condition.refusal(set.revision(), found);
+        if (refusal.isPresent()) {
+            return refusal.get();
         }
         set.entries().forEach(entry -> manualChanges.remove(entry.key()));
         sets.put(set.head(), set);

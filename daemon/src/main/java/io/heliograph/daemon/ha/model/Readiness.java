@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.model;
 
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The answer to "if the master died now, what would happen?". The automatic failover starts from the same answer. */
@@ -21,7 +22,18 @@ public sealed interface Readiness {
             List<HostPort> candidates,
             @Nullable Long worstCaseLossMillis,
             List<String> warnings)
-            implements Readiness {}
+            implements Readiness {
+
+        /** A copy with further warnings. */
+        public Ready withWarnings(List<String> more) {
+            return new Ready(
+                    candidate,
+                    reason,
+                    candidates,
+                    worstCaseLossMillis,
+                    Stream.concat(warnings.stream(), more.stream()).toList());
+        }
+    }
 
     /**
      * @param blockers the most important first; never empty

@@ -82,6 +82,7 @@ public final class Topology implements AutoCloseable {
     private final EventLoop loop;
     private final Doctor doctor;
     private final ExecutorService preflightThreads = LiveEnvironment.pool("preflight", 64);
+    private volatile List<String> lastUndeliverable = List.of();
 
     /**
      * @param undelivered the stores of this node that do not have a cluster's newest keys
@@ -123,12 +124,18 @@ public final class Topology implements AutoCloseable {
                 .clusters()
                 .get(alias)
                 .flatMap(RegisteredCluster::monitoring)
-                .map(monitoring -> environment.statuses().getOrDefault(alias, ClusterStatus.INITIAL));
+                .map(monitoring -> environment.statuses().getOrDefault(alias, ClusterStatus.INITIAL))
+                .map(this::withDeliveryWarnings);
     }
 
     /** The status of each monitored cluster that has been evaluated, by alias. */
     public Map<String, ClusterStatus> statuses() {
-        return Collections.unmodifiableMap(environment.statuses());
+        if (lastUndeliverable.isEmpty()) {
+            return Collections.unmodifiableMap(environment.statuses());
+        }
+        Map<String, ClusterStatus> warned = new HashMap<>(environment.statuses());
+        warned.replaceAll((alias, status) -> withDeliveryWarnings(status));
+        return warned;
     }
 
     /** The monitored clusters that have a condition, by alias. */
@@ -173,13 +180,29 @@ public final class Topology implements AutoCloseable {
         return doctor;
     }
 
-    List<String> undeliverable() {
-        return undeliverable.get();
+    /** Finds the nodes and stores that would not receive a new master, and lets the readiness warn of them. Blocks for up to three seconds. */
+    public List<String> undeliverable() {
+        List<String> found = undeliverable.get();
+        lastUndeliverable = found;
+        return found;
+    }
+
+    /** The controller does not know the stores, and no failover depends on them. */
+    private Readiness withDeliveryWarnings(Readiness readiness) {
+        return readiness instanceof Readiness.Ready ready ? ready.withWarnings(lastUndeliverable) : readiness;
+    }
+
+    private ClusterStatus withDeliveryWarnings(ClusterStatus status) {
+        Readiness readiness = status.readiness();
+        return readiness == null || lastUndeliverable.isEmpty()
+                ? status
+                : new ClusterStatus(
+                        status.conditions(), status.proposal(), withDeliveryWarnings(readiness), status.verdict());
     }
 
     /** See {@link Query.Assess}. */
     public Optional<Readiness> assess(String alias) {
-        return loop.ask(new Query.Assess(alias));
+        return loop.ask(new Query.Assess(alias)).map(this::withDeliveryWarnings);
     }
 
     /** See {@link Query.DryRunOf}. */

@@ -94,11 +94,13 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         RESTORE_CONFLICT("needs a decision", "need a decision"),
         FENCED("gets no new masters", "get no new masters"),
         DIVIDED("is in another group", "are in different groups"),
+        OLD_MASTER("names an old master", "name old masters"),
         OUTDATED("may lead applications to old masters", "may lead applications to old masters"),
         CERTIFICATE_EXPIRED("has expired", "have expired"),
         SILENT("does not respond", "do not respond"),
         STARTING("is starting", "are starting"),
         DOWN("is down", "are down"),
+        UNPUBLISHED("is not published", "are not published"),
         PROBES_LATE("are late", "are late"),
         CONDITION("needs attention", "need attention"),
         NOTIFICATIONS_FAILING("do not arrive", "do not arrive"),
@@ -276,12 +278,13 @@ record Headline(Statement worst, String others, List<Statement> problems) {
 
     private static void add(JsonNode node, List<Problem> problems) {
         String id = node.path("id").asText();
-        if (node.path("missedMasters").asBoolean()) {
+        if (!node.path("oldMasters").isEmpty()) {
             problems.add(new Problem(
-                    Kind.OUTDATED,
+                    Kind.OLD_MASTER,
                     Severity.CRITICAL,
                     id,
-                    "it does not respond, and a master has changed since it last did: start it, or keep the applications of its data centre from writing",
+                    "it does not respond, and its stores were last seen to name " + describeOldMasters(node)
+                            + "; start it, or keep the applications of its data centre from writing",
                     ""));
         } else if (!node.path("reachable").asBoolean()) {
             problems.add(new Problem(
@@ -308,8 +311,11 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     note.isEmpty() ? "it delivers masters when it has caught up with the leader" : note,
                     ""));
         } else {
-            node.path("stores")
-                    .forEach(store -> add(id + "/" + store.path("name").asText(), store, problems));
+            for (JsonNode store : node.path("stores")) {
+                String name = id + "/" + store.path("name").asText();
+                add(name, store, problems);
+                addUnpublished(name, store, problems);
+            }
         }
         node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));
         if (problems.stream().anyMatch(each -> each.kind == Kind.RESTORE_CONFLICT && each.name.startsWith(id + "/"))) {
@@ -353,6 +359,13 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     name,
                     "blank-without-quorum has emptied its master keys; they return when its node has a quorum",
                     ""));
+        } else if (!store.path("oldMasters").isEmpty()) {
+            problems.add(new Problem(
+                    Kind.OLD_MASTER,
+                    Severity.CRITICAL,
+                    name,
+                    "it was last seen to name " + describeOldMasters(store) + "; " + storeAdvice(error),
+                    ""));
         } else if (lag > OUTDATED_SECONDS) {
             problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, storeAdvice(error), ""));
         } else if (state.equals("down")) {
@@ -366,6 +379,34 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             problems.add(
                     new Problem(Kind.DRIFTED, Severity.WARNING, name, "find the client that writes these keys", ""));
         }
+    }
+
+    /** @param holder a node or a store whose {@code oldMasters} is not empty */
+    private static String describeOldMasters(JsonNode holder) {
+        JsonNode all = holder.path("oldMasters");
+        return all.valueStream()
+                        .limit(MAX_NAMES)
+                        .map(old -> old.path("named").asText() + " for "
+                                + old.path("cluster").asText() + ", whose master is "
+                                + old.path("master").asText())
+                        .collect(Collectors.joining(", and "))
+                + (all.size() > MAX_NAMES ? ", and others" : "");
+    }
+
+    /** These are problems of single clusters, and do not count against the store. */
+    private static void addUnpublished(String name, JsonNode store, List<Problem> problems) {
+        store.path("unpublished")
+                .forEach(each -> problems.add(new Problem(
+                        Kind.UNPUBLISHED,
+                        severityOfUnpublished(each),
+                        each.path("cluster").asText() + " in " + name,
+                        each.path("reason").asText(),
+                        "")));
+    }
+
+    /** @param unpublished an item of a store's list of that name */
+    static Severity severityOfUnpublished(JsonNode unpublished) {
+        return unpublished.path("wasPublished").asBoolean() ? Severity.CRITICAL : Severity.WARNING;
     }
 
     private static String storeAdvice(String error) {

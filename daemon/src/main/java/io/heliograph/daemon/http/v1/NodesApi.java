@@ -12,6 +12,8 @@ import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.RaftStatus;
@@ -19,13 +21,17 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** {@code /v1/node} and {@code /v1/nodes}: the state of this node, and of all members. */
 public final class NodesApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    /** A store may name the old master this long after a change, before that is reported. */
+    private static final Duration OLD_MASTER_GRACE = Duration.ofSeconds(5);
+
     private static final int MAX_ALIASES = 10;
 
     private final LocalNode node;
@@ -52,17 +58,38 @@ public final class NodesApi {
                 nodes.add(answer.map(json -> json.put("reachable", true)).orElseGet(() -> Json.object()
                         .put("id", member.id())
                         .put("reachable", false)
-                        .put("missedMasters", hasMissedMasters(member.id())))));
+                        .set("oldMasters", oldMastersOfSilent(member.id())))));
         return nodes;
     }
 
-    /** Waits as long as for a store that is down, so that the next {@link DeliveryCheck} can find a standby writer. */
-    private boolean hasMissedMasters(String member) {
-        long overdue = System.currentTimeMillis() - TimeUnit.SECONDS.toMillis(Headline.OUTDATED_SECONDS);
-        return node.state().history().all().stream()
-                .anyMatch(change -> change.decidedAt() < overdue
-                        && node.deliveryCheck()
-                                .mayHaveMissed(member, change.revision().index()));
+    private ArrayNode oldMastersOfSilent(String member) {
+        OptionalLong index = node.deliveryCheck().lastIndexIfCutOff(member);
+        return oldMasters(cluster ->
+                index.isEmpty() ? Revision.NONE : Revision.of(node.state().epoch(), index.getAsLong()));
+    }
+
+    /** @param held see {@link OldMaster#find} */
+    private ArrayNode oldMasters(Function<RegisteredCluster, Revision> held) {
+        long overdue = System.currentTimeMillis() - OLD_MASTER_GRACE.toMillis();
+        ArrayNode found = Json.array();
+        OldMaster.find(node.state(), held).stream()
+                .filter(old -> old.sinceMillis() < overdue)
+                .limit(MAX_ALIASES)
+                .forEach(old -> found.add(old.json()));
+        return found;
+    }
+
+    /** Adds the clusters whose master the store does not name. */
+    private ObjectNode storeWithClusters(StoreStatus status) {
+        ObjectNode json = store(status);
+        json.set("oldMasters", oldMasters(cluster -> node.delivery().held(status.name(), cluster.head())));
+        ArrayNode unpublished = json.putArray("unpublished");
+        node.delivery().unpublishable(status.name(), MAX_ALIASES).forEach((head, problem) -> unpublished
+                .addObject()
+                .put("cluster", head.substring(head.lastIndexOf('/') + 1))
+                .put("reason", problem.reason())
+                .put("wasPublished", problem.wasPublished()));
+        return json;
     }
 
     /** This node's own state. */
@@ -101,7 +128,7 @@ public final class NodesApi {
         ArrayNode members = json.putArray("members");
         node.log().members().forEach(member -> members.add(MembersApi.json(member)));
         ArrayNode stores = json.putArray("stores");
-        node.delivery().status().forEach(store -> stores.add(store(store)));
+        node.delivery().status().forEach(store -> stores.add(storeWithClusters(store)));
         return json;
     }
 

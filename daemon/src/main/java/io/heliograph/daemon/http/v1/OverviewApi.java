@@ -17,8 +17,8 @@ import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Comparator;
@@ -82,6 +82,11 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                     return new Verdict(Severity.WARNING, "store has drift"); // of any cluster
                 }
                 return isComplete ? Verdict.CURRENT : Verdict.UNKNOWN;
+            }
+            for (JsonNode each : status.path("unpublished")) {
+                if (each.path("cluster").asText().equals(cluster.alias())) {
+                    return new Verdict(Headline.severityOfUnpublished(each), "not published");
+                }
             }
             String state = status.path("state").asText();
             return new Verdict(
@@ -315,12 +320,12 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
     private @Nullable String staleMaster(RegisteredCluster cluster, long revision) {
         return revision == 0
                 ? null
-                : node.state().history().all().stream()
-                        .filter(change -> change.alias().equals(cluster.alias())
-                                && change.revision().value() > revision)
+                : OldMaster.find(
+                                node.state(),
+                                each -> each.alias().equals(cluster.alias()) ? new Revision(revision) : Revision.NONE)
+                        .stream()
+                        .map(old -> old.named().toString())
                         .findFirst()
-                        .map(MasterChange::from)
-                        .map(HostPort::toString)
                         .orElse(null);
     }
 }

@@ -26,7 +26,7 @@ paths:
       x-role: read
       responses:
         "200":
-          description: Every member. One that does not respond within two seconds has only id, missedMasters, and reachable false.
+          description: Every member. One that does not respond within two seconds has only id, oldMasters, and reachable false.
           content:
             application/json:
               schema:
@@ -1466,6 +1466,14 @@ components:
           additionalProperties: { type: object, properties: { stores: *storeEpochs, problem: { type: string } }, additionalProperties: false }
       required: [group, epoch, stores]
       additionalProperties: false
+    OldMaster:
+      type: object
+      properties:
+        cluster: { type: string }
+        named: { description: The server that the store names., type: string }
+        master: { type: string }
+      required: [cluster, named, master]
+      additionalProperties: false
     Store:
       type: object
       properties:
@@ -1481,6 +1489,21 @@ components:
           type: [number, "null"]
           description: Time since the last drift check; null if there was none.
         lastError: { type: string }
+        oldMasters:
+          description: Up to ten clusters for which it still names a master that was replaced over 5 s ago. Not in events.
+          type: array
+          items: { $ref: "#/components/schemas/OldMaster" }
+        unpublished:
+          description: Up to ten clusters that this kind of store cannot publish. Not in events.
+          type: array
+          items:
+            type: object
+            properties:
+              cluster: { type: string }
+              reason: { type: string }
+              wasPublished: { description: Whether the store has had the cluster before., type: boolean }
+            required: [cluster, reason, wasPublished]
+            additionalProperties: false
       required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError]
       additionalProperties: false
     Node:
@@ -1529,6 +1552,9 @@ components:
       properties:
         id: { type: string }
         reachable: { const: false }
-        missedMasters: { description: "Whether a master has changed since it last responded, over 30 s ago, and no standby writer serves its stores.", type: boolean }
-      required: [id, reachable, missedMasters]
+        oldMasters:
+          description: Up to ten clusters whose master has changed since it last responded, unless a standby writer serves its stores.
+          type: array
+          items: { $ref: "#/components/schemas/OldMaster" }
+      required: [id, reachable, oldMasters]
       additionalProperties: false

@@ -196,8 +196,40 @@ class HeadlineTest {
         dc2.put("reachable", false);
         expect(Severity.WARNING, "dc2 does not respond");
         assertThat(Headline.of(nodes, clusters).problems()).hasSize(1);
-        dc2.put("missedMasters", true);
-        expect(Severity.CRITICAL, "dc2 may lead applications to old masters");
+        addOldMaster(dc2);
+        expect(Severity.CRITICAL, "dc2 names an old master");
+        assertThat(worst().advice()).contains("db1:3306 for orders, whose master is db2:3306");
+    }
+
+    private static void addOldMaster(ObjectNode holder) {
+        holder.putArray("oldMasters")
+                .addObject()
+                .put("cluster", "orders")
+                .put("named", "db1:3306")
+                .put("master", "db2:3306");
+    }
+
+    @Test
+    void when_a_store_that_is_down_names_an_old_master_then_that_is_critical_at_once() {
+        addOldMaster(store(dc2).put("state", "down").put("lagSeconds", 6));
+
+        expect(Severity.CRITICAL, "dc2/consul names an old master");
+        assertThat(worst().advice()).contains("db1:3306 for orders");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, WARNING", "true, CRITICAL"})
+    void when_a_store_cannot_publish_one_cluster_then_only_that_cluster_is_named(
+            boolean wasPublished, Severity severity) {
+        store(dc2)
+                .putArray("unpublished")
+                .addObject()
+                .put("cluster", "Orders")
+                .put("reason", "why")
+                .put("wasPublished", wasPublished);
+
+        expect(severity, "Orders in dc2/consul is not published");
+        assertThat(Headline.severityOfStore(store(dc2))).isEqualTo(Severity.OK);
     }
 
     @ParameterizedTest

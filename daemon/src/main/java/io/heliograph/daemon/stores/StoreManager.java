@@ -53,8 +53,6 @@ public final class StoreManager implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreManager.class);
 
-    private static final Duration INTERNAL_TIMEOUT = Duration.ofSeconds(5);
-
     /** Limits how many drift scans run at the same time, because each needs memory for a whole store. */
     private static final int MAX_SCANS = 2;
 
@@ -74,19 +72,9 @@ public final class StoreManager implements AutoCloseable {
     /** Opens the internal store. It writes last: if there are other stores, proxies read those. */
     public void openInternal(Path file) {
         delivery.writeLast(Configuration.INTERNAL_STORE);
-        delivery.put(
-                Configuration.INTERNAL_STORE,
-                "sqlite",
-                JdbcStoreAdapter.open(new JdbcSettings(
-                        Configuration.INTERNAL_STORE,
-                        owner,
-                        "jdbc:sqlite:" + file,
-                        null,
-                        null,
-                        INTERNAL_TIMEOUT,
-                        JdbcSettings.DEFAULT_TABLE)),
-                KeyLayout.CLASSIC,
-                new DriftSettings(DriftSettings.DEFAULT.policy(), DriftSettings.DEFAULT.verifyInterval(), scanner));
+        DriftSettings drift =
+                new DriftSettings(DriftSettings.DEFAULT.policy(), DriftSettings.DEFAULT.verifyInterval(), scanner);
+        new InternalStore(delivery, owner, file, drift).open();
     }
 
     private static Executor scanner() {

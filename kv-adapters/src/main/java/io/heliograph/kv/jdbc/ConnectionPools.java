@@ -9,7 +9,9 @@ import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Properties;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,12 @@ final class ConnectionPools implements AutoCloseable {
         if (writer != null) {
             writer.evictConnection(connection);
         }
+    }
+
+    /** Closes the idle connections now, and the others when they are returned. */
+    synchronized void discardAll() {
+        Stream.of(writer, reader).filter(Objects::nonNull).forEach(pool -> pool.getHikariPoolMXBean()
+                .softEvictConnections());
     }
 
     private synchronized HikariDataSource writerPool() throws SQLException {

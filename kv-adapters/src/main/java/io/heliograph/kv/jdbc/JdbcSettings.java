@@ -84,9 +84,13 @@ public record JdbcSettings(
         if (dialect() != Dialect.SQLITE) {
             return false;
         }
-        String file = url.substring("jdbc:sqlite:".length()).replaceFirst("\\?.*", "");
-        File directory = new File(file).getAbsoluteFile().getParentFile();
+        File directory = sqliteFile().getParentFile();
         return directory.isDirectory() && directory.getUsableSpace() < FULL_DISK_BYTES;
+    }
+
+    /** Absolute; only for SQLite. */
+    File sqliteFile() {
+        return new File(url.replaceFirst("^jdbc:sqlite:(file:)?", "").replaceFirst("\\?.*", "")).getAbsoluteFile();
     }
 
     Dialect dialect() {

@@ -45,9 +45,11 @@ public final class JdbcStoreAdapter implements StoreAdapter {
     private final ConnectionPools pools;
     private final Schema schema;
     private final KvTable table;
+    private final Runnable onDamage;
     private volatile Owner owner;
 
-    private JdbcStoreAdapter(JdbcSettings settings) {
+    private JdbcStoreAdapter(JdbcSettings settings, Runnable onDamage) {
+        this.onDamage = onDamage;
         this.settings = settings;
         this.owner = settings.owner();
         this.pools = new ConnectionPools(settings);
@@ -57,7 +59,16 @@ public final class JdbcStoreAdapter implements StoreAdapter {
 
     /** Creates an adapter without contacting the database or loading the driver. */
     public static JdbcStoreAdapter open(JdbcSettings settings) {
-        return new JdbcStoreAdapter(settings);
+        return open(settings, () -> {});
+    }
+
+    /**
+     * As {@link #open(JdbcSettings)}.
+     *
+     * @param onDamage called by each call that finds an SQLite file damaged, on its thread; must not block
+     */
+    public static JdbcStoreAdapter open(JdbcSettings settings, Runnable onDamage) {
+        return new JdbcStoreAdapter(settings, onDamage);
     }
 
     @Override
@@ -176,8 +187,16 @@ public final class JdbcStoreAdapter implements StoreAdapter {
         return describe(failure);
     }
 
-    /** Describes the failure in one line. SQLite reports a full disk with several different errors. */
+    /** Describes the failure in one line. SQLite reports a full disk with several different errors. Reports a damaged file. */
     private String describe(SQLException failure) {
+        if (settings.dialect() == Dialect.SQLITE && SqlFailure.isDamagedFile(failure) && !settings.isDiskFull()) {
+            // an open connection would keep the file that the operator moves away
+            pools.discardAll();
+            onDamage.run();
+            return settings.sqliteFile()
+                    + " is damaged: save any tables of your own, and move it and its -wal and -shm files"
+                    + " away; the node then fills a new one";
+        }
         return settings.isDiskFull() ? "the disk is full" : settings.redact(SqlFailure.describe(failure));
     }
 

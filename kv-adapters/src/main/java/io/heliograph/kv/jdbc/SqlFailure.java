@@ -54,6 +54,9 @@ final class SqlFailure {
     /** SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH. */
     private static final Set<Integer> SQLITE_REJECTING = Set.of(18, 19, 20);
 
+    /** SQLITE_CORRUPT and SQLITE_NOTADB. */
+    private static final Set<Integer> SQLITE_DAMAGED = Set.of(11, 26);
+
     private SqlFailure() {}
 
     static Kind kindOf(SQLException failure) {
@@ -73,6 +76,11 @@ final class SqlFailure {
                 ? SQLITE_REJECTING.contains(failure.getErrorCode())
                 : isState(failure, REJECTING) && !MISSING.contains(state);
         return isRejected ? Kind.REJECTED : Kind.UNAVAILABLE;
+    }
+
+    /** Whether SQLite finds that its file is no database, or is malformed. */
+    static boolean isDamagedFile(SQLException failure) {
+        return hasCode(failure, SQLITE_DAMAGED);
     }
 
     /** Whether the table or one of its columns does not exist. */

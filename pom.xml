@@ -61,6 +61,12 @@
     <objenesis.version>3.4</objenesis.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
+    <!-- Later versions need Netty 4.2 and Jackson 3. -->
+    <grpc.version>1.82.4</grpc.version>
+    <fabric8.version>7.9.0</fabric8.version>
+
+    <jetcd.version>0.8.7</jetcd.version>
+    <protobuf.version>3.25.9</protobuf.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <jetty.version>12.1.15</jetty.version>
     <jackson.version>2.22.4</jackson.version>

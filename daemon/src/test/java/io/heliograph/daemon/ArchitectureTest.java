@@ -63,9 +63,14 @@ class ArchitectureTest {
         "com.zaxxer..",
         "org.sqlite..",
         "org.mariadb..",
-        "org.postgresql.."
+        "org.postgresql..",
+        "io.etcd..",
+        "io.grpc..",
+        "io.fabric8.."
     };
-    private static final String[] ADAPTERS = {ROOT + "kv.consul..", ROOT + "kv.zookeeper..", ROOT + "kv.jdbc.."};
+    private static final String[] ADAPTERS = {
+        ROOT + "kv.consul..", ROOT + "kv.zookeeper..", ROOT + "kv.jdbc..", ROOT + "kv.etcd..", ROOT + "kv.kubernetes.."
+    };
     private static final Pattern ROW = Pattern.compile("\\| `([a-z0-9.]+)` \\| [^|]+ \\| ([^|]+) \\|");
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)\\)");
     private static final Pattern NAME = Pattern.compile("`([a-z0-9.]+)`");
@@ -182,7 +187,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(ADAPTERS)
                         .and(not(DescribedPredicate.describe(
-                                "settings", type -> type.getSimpleName().endsWith("Settings"))))));
+                                "settings", type -> type.getName().matches(".*Settings(\\$\\w+)?"))))));
     }
 
     @Test

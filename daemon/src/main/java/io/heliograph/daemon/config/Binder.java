@@ -98,6 +98,9 @@ final class Binder {
         }
         if (type == List.class || type == Set.class) {
             List<String> texts = block.texts(name, key.fallback());
+            if (key.required()) {
+                block.require(name);
+            }
             return type == Set.class ? Set.copyOf(texts) : texts;
         }
         Object value = value(block, name, key, type);

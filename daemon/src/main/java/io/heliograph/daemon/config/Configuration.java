@@ -4,8 +4,10 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.daemon.layout.ServiceTemplate;
+import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreTls;
 import io.heliograph.kv.jdbc.JdbcSettings;
+import io.heliograph.kv.kubernetes.KubernetesSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
@@ -19,6 +21,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -416,7 +419,7 @@ public record Configuration(
             @Key(type = "key template") @Nullable String json) {}
 
     /**
-     * Certificates of a client of ZooKeeper.
+     * Certificates of a client of ZooKeeper or etcd.
      *
      * @param ca CA certificates that verify the server (PEM). Changed files are loaded at the next reload.
      * @param certificate Client certificate (PEM); needs `key`.
@@ -427,6 +430,15 @@ public record Configuration(
         /** Client certificate and key; null for none. */
         public @Nullable TlsFiles own() {
             return certificate == null || key == null ? null : new TlsFiles(certificate, key, ca);
+        }
+
+        /**
+         * Reads the files.
+         *
+         * @throws TlsFilesException if a file is not usable at the time {@code now}
+         */
+        public StoreTls read(Instant now) throws TlsFilesException {
+            return new ConsulTls(ca, certificate, key, null).read(true, now);
         }
     }
 
@@ -497,7 +509,6 @@ public record Configuration(
         /** Every datacenter that the agent knows. */
         public static final List<String> ALL = List.of("all");
 
-        /** A copy with what the keys alone do not give. */
         ConsulStore with(ConsulEnvironment variables, KeyLayout layout) {
             return new ConsulStore(
                     name,
@@ -566,6 +577,91 @@ public record Configuration(
         @Override
         public String toString() {
             return "JdbcStore[name=" + name + ", user=" + user + "]";
+        }
+    }
+
+    /**
+     * @param endpoints Client URLs of the members, such as `[https://etcd1:2379, https://etcd2:2379]`.
+     * @param prefix Precedes every key; ends with a slash.
+     * @param user User of etcd's authentication; needs `password-file`.
+     * @param password File with the password of the user.
+     * @param tls certificates for {@code https}; null for Java's default truststore
+     */
+    public record EtcdStore(
+            @Key(type = Key.NAME) String name,
+            @Key(type = "list of URLs", required = true) List<String> endpoints,
+            @Key(type = "path", fallback = "/") String prefix,
+            @Key @Nullable String user,
+            @Key(value = "password-file", type = Key.FILE) @Nullable String password,
+            @Key @Nullable ClientTlsFiles tls,
+            @Key(inline = true) StoreOptions options)
+            implements Store {
+        /** Omits the password. */
+        @Override
+        public String toString() {
+            return "EtcdStore[name=" + name + ", endpoints=" + endpoints + "]";
+        }
+    }
+
+    /** Which address of a master a store publishes. */
+    public enum IpFamily {
+        IPV4,
+        IPV6
+    }
+
+    /**
+     * @param namespace Namespace of the Services and EndpointSlices.
+     * @param kubeconfig File with the address of the API server and a login. Without it, the node uses the service account of its pod.
+     * @param context Context in the kubeconfig. Default: its current one.
+     * @param serviceAccount Directory with the files `token` and `ca.crt`, if there is no `kubeconfig`. Default: that of the pod.
+     * @param url URL of the API server, if there is no `kubeconfig`. Default: from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`.
+     * @param port Port of every Service, whatever the port of its master.
+     * @param ipFamily Which address of each master is published.
+     */
+    public record KubernetesStore(
+            @Key(type = Key.NAME) String name,
+            @Key(type = "name of a namespace") String namespace,
+            @Key @Nullable Path kubeconfig,
+            @Key @Nullable String context,
+            @Key(type = "directory") @Nullable Path serviceAccount,
+            @Key(type = Key.URL) @Nullable String url,
+            @Key(fallback = "3306", range = "1 to 65535") int port,
+            @Key(fallback = "ipv4") IpFamily ipFamily,
+            @Key(inline = true) StoreOptions options)
+            implements Store {
+
+        private static final Path POD_SERVICE_ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
+
+        KubernetesStore withUrlAndLayout(@Nullable String apiServer, KeyLayout layout) {
+            return new KubernetesStore(
+                    name,
+                    namespace,
+                    kubeconfig,
+                    context,
+                    serviceAccount,
+                    apiServer,
+                    port,
+                    ipFamily,
+                    options.withLayout(layout));
+        }
+
+        /** Does not detect two names of the same API server. */
+        boolean hasSameObjects(KubernetesStore other) {
+            return namespace.equals(other.namespace)
+                    && Objects.equals(url, other.url)
+                    && Objects.equals(kubeconfig, other.kubeconfig)
+                    && Objects.equals(context, other.context);
+        }
+
+        /** The settings of the adapter. */
+        public KubernetesSettings settings(Owner owner) {
+            KubernetesSettings.Login login = kubeconfig != null
+                    ? new KubernetesSettings.Kubeconfig(kubeconfig, context)
+                    : new KubernetesSettings.ServiceAccount(
+                            Objects.requireNonNull(url),
+                            Objects.requireNonNullElse(serviceAccount, POD_SERVICE_ACCOUNT));
+            return new KubernetesSettings(
+                    name, owner, login, namespace, port, ipFamily == IpFamily.IPV6, options.timeout());
         }
     }
 }

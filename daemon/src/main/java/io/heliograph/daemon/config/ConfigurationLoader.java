@@ -9,10 +9,12 @@ import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.ConsulTls;
 import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
+import io.heliograph.daemon.config.Configuration.EtcdStore;
 import io.heliograph.daemon.config.Configuration.Hooks;
 import io.heliograph.daemon.config.Configuration.Http;
 import io.heliograph.daemon.config.Configuration.HttpTls;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
+import io.heliograph.daemon.config.Configuration.KubernetesStore;
 import io.heliograph.daemon.config.Configuration.Kv;
 import io.heliograph.daemon.config.Configuration.Layout;
 import io.heliograph.daemon.config.Configuration.Log;
@@ -33,7 +35,9 @@ import io.heliograph.kv.Owner;
 import io.heliograph.kv.Pem;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.consul.ConsulSettings;
+import io.heliograph.kv.etcd.EtcdSettings;
 import io.heliograph.kv.jdbc.JdbcSettings;
+import io.heliograph.kv.kubernetes.KubernetesSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
@@ -133,7 +137,9 @@ public final class ConfigurationLoader {
                 .check(ConsulStore.class, this::check)
                 .check(ZooKeeperAccess.class, this::check)
                 .check(ZooKeeperStore.class, this::check)
-                .check(JdbcStore.class, this::check);
+                .check(JdbcStore.class, this::check)
+                .check(EtcdStore.class, this::check)
+                .check(KubernetesStore.class, this::check);
     }
 
     private Node check(Node node, Section at) {
@@ -478,6 +484,59 @@ public final class ConfigurationLoader {
                 table);
     }
 
+    private EtcdStore check(EtcdStore store, Section at) {
+
+        if (check(at, "endpoints", () -> EtcdSettings.checkEndpoints(store.endpoints()))
+                && at.isWritten("tls")
+                && store.endpoints().get(0).startsWith("http:")) {
+            at.problem("tls", "has no effect on http:// endpoints; use https://");
+        }
+        check(at, "prefix", () -> EtcdSettings.checkPrefix(store.prefix()));
+        if (at.has("user") != at.has("password-file")) {
+            at.problem(at.has("user") ? "password-file" : "user", "is missing: user and password-file belong together");
+        }
+        return add(store, at);
+    }
+
+    private KubernetesStore check(KubernetesStore read, Section at) {
+        boolean hasKubeconfig = read.kubeconfig() != null;
+        String url = read.url() != null || hasKubeconfig ? read.url() : apiServerOfPod();
+        KubernetesStore store = read.withUrlAndLayout(url, KeyLayout.mastersOnly(masterPrefix));
+        Stream.of("layout", "standby-for")
+                .filter(key -> at.isWritten(key) || at.has(key))
+                .forEach(key -> at.problem(key, "is not supported by a Kubernetes store"));
+        (hasKubeconfig ? Stream.of("url", "service-account") : Stream.of("context"))
+                .filter(at::has)
+                .forEach(key ->
+                        at.problem(key, hasKubeconfig ? "cannot be combined with kubeconfig" : "needs kubeconfig"));
+        if (stores.stream()
+                .anyMatch(other -> other instanceof KubernetesStore earlier && earlier.hasSameObjects(store))) {
+            at.problem("namespace", "is that of another store, which would write the same Services");
+        }
+        if (!hasKubeconfig && url == null) {
+            at.problem(
+                    "kubeconfig",
+                    "is missing, and this node does not run in a pod: set it, or url and service-account");
+        } else if (url != null && !url.matches("https://[^/@\\s]+(/\\S*)?")) {
+            at.problem("url", "should begin with https://, and contain no login");
+        } else if (check(at, "namespace", () -> KubernetesSettings.checkNamespace(read.namespace()))) {
+            try {
+                store.settings(ANY_OWNER).checkLogin();
+            } catch (IOException e) {
+                at.problem(hasKubeconfig ? "kubeconfig" : "service-account", String.valueOf(e.getMessage()));
+            }
+        }
+        return add(store, at);
+    }
+
+    /** Null outside a pod. Source: Kubernetes documentation, "Accessing the Kubernetes API from a Pod". */
+    private @Nullable String apiServerOfPod() {
+        String port = source.variable("KUBERNETES_SERVICE_PORT").orElse("443");
+        return source.variable("KUBERNETES_SERVICE_HOST")
+                .map(host -> "https://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + port)
+                .orElse(null);
+    }
+
     /** Compares a store with those before it. */
     private <S extends Store> S add(S store, Section at) {
         Stream<String> names = Stream.concat(
@@ -535,6 +594,12 @@ public final class ConfigurationLoader {
             String[] parts = zookeeper.connect().replaceAll("/+$", "").split("/", 2);
             return List.of(
                     new TreeSet<>(Arrays.asList(parts[0].split("\\s*,\\s*"))), parts.length == 1 ? "" : parts[1]);
+        }
+        if (store instanceof EtcdStore etcd) {
+            return List.of(Set.copyOf(etcd.endpoints()), etcd.prefix());
+        }
+        if (store instanceof KubernetesStore) {
+            return List.of("kubernetes"); // all have the same layout
         }
         JdbcStore jdbc = (JdbcStore) store;
         return List.of(jdbc.url().replaceAll("\\?.*", ""), jdbc.table());

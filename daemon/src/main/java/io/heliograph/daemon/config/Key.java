@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
  * A key of the configuration file, on the record component that holds its value. Its name is that of the component, with hyphens.
  * The component's Javadoc describes it in {@code docs/reference/configuration.md}. Components without this annotation are not in the file.
  *
- * <p>A key is required unless it has a default, or its component is {@code @Nullable}, a duration, a list or a map.
+ * <p>A key is required unless it has a default, or its component is {@code @Nullable}, a duration, a map, or a list that is not {@link #required}.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
@@ -41,6 +41,9 @@ import java.lang.annotation.Target;
 
     /** Whether the keys of this record are in the block of the record that holds it. */
     boolean inline() default false;
+
+    /** Whether a list must be in the file. */
+    boolean required() default false;
 
     /** Whether {@code none} can stand for the block. */
     boolean none() default false;

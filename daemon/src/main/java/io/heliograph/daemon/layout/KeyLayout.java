@@ -46,7 +46,19 @@ public final class KeyLayout {
     private final String prefix;
     private final @Nullable ServiceTemplate services;
 
+    private final boolean omitsPlainEntries;
+
     private KeyLayout(List<Line> lines, Optional<KeyTemplate> json, String prefix, @Nullable ServiceTemplate services) {
+        this(lines, json, prefix, services, false);
+    }
+
+    private KeyLayout(
+            List<Line> lines,
+            Optional<KeyTemplate> json,
+            String prefix,
+            @Nullable ServiceTemplate services,
+            boolean omitsPlainEntries) {
+        this.omitsPlainEntries = omitsPlainEntries;
         this.lines = List.copyOf(lines);
         this.json = json;
         this.prefix = prefix;
@@ -66,6 +78,11 @@ public final class KeyLayout {
         KeyLayout layout = new KeyLayout(lines(keys.orElse(CLASSIC_KEYS)), json.map(KeyTemplate::new), prefix, null);
         layout.check();
         return layout;
+    }
+
+    /** The classic keys of the masters with this key prefix, and nothing else. */
+    public static KeyLayout mastersOnly(String prefix) {
+        return new KeyLayout(List.of(), Optional.empty(), prefix, null, true);
     }
 
     private static List<Line> lines(Map<String, String> keys) {
@@ -128,11 +145,15 @@ public final class KeyLayout {
      * Converts a write set to this layout. The revision stays the same.
      *
      * @return empty if the master has another prefix than the configured one and the head key of the layout has none: then
-     *     the key belongs to the cluster with the configured prefix
+     *     the key belongs to the cluster with the configured prefix. Also for what {@link #mastersOnly} omits
      * @throws IllegalArgumentException if a plain entry, or its deletion, uses a key that this layout reserves for masters
      */
     public Optional<WriteSet> arrange(WriteSet set) {
-        if (isClassic() && services == null) {
+        if (omitsPlainEntries) {
+            return PublishedMaster.of(set)
+                    .filter(master -> master.prefix().equals(prefix))
+                    .map(master -> set);
+        } else if (isClassic() && services == null) {
             return Optional.of(set);
         }
         Optional<PublishedMaster> published = PublishedMaster.of(set);
@@ -237,12 +258,13 @@ public final class KeyLayout {
                 && lines.equals(that.lines)
                 && json.equals(that.json)
                 && prefix.equals(that.prefix)
+                && omitsPlainEntries == that.omitsPlainEntries
                 && Objects.equals(services, that.services);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(lines, json, prefix, services);
+        return Objects.hash(lines, json, prefix, services, omitsPlainEntries);
     }
 
     /** Whether both layouts can use the same key for a master. */

@@ -1,30 +1,34 @@
 package io.heliograph.daemon.stores;
 
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.config.Configuration.ClientTlsFiles;
 import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.ConsulTls;
+import io.heliograph.daemon.config.Configuration.EtcdStore;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
+import io.heliograph.daemon.config.Configuration.KubernetesStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.config.ConsulEnvironment;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DriftSettings;
-import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.consul.ConsulSettings;
 import io.heliograph.kv.consul.ConsulStoreAdapter;
+import io.heliograph.kv.etcd.EtcdSettings;
+import io.heliograph.kv.etcd.EtcdStoreAdapter;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
+import io.heliograph.kv.kubernetes.KubernetesStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -291,7 +295,17 @@ public final class StoreManager implements AutoCloseable {
                     .filter(Objects::nonNull)
                     .toList();
         }
-        return List.of();
+        if (store instanceof EtcdStore etcd && etcd.tls() != null) {
+            return Stream.of(
+                            etcd.tls().ca(),
+                            etcd.tls().certificate(),
+                            etcd.tls().key())
+                    .filter(Objects::nonNull)
+                    .toList();
+        }
+        return store instanceof KubernetesStore kubernetes
+                ? Stream.ofNullable(kubernetes.kubeconfig()).toList()
+                : List.of();
     }
 
     private static ConsulSettings settings(ConsulStore store, Owner owner) throws IOException {
@@ -317,7 +331,22 @@ public final class StoreManager implements AutoCloseable {
                 store.options().timeout());
     }
 
-    private static StoreAdapter open(Store store, Owner owner) {
+    private static StoreAdapter open(Store store, Owner owner) throws IOException {
+        if (store instanceof KubernetesStore kubernetes) {
+            return KubernetesStoreAdapter.open(kubernetes.settings(owner));
+        }
+        if (store instanceof EtcdStore etcd) {
+            ClientTlsFiles tls = etcd.tls();
+            return EtcdStoreAdapter.open(new EtcdSettings(
+                    etcd.name(),
+                    owner,
+                    etcd.endpoints(),
+                    etcd.prefix(),
+                    etcd.user(),
+                    etcd.password(),
+                    tls == null ? null : tls.read(InstantSource.system().instant()),
+                    etcd.options().timeout()));
+        }
         if (store instanceof ZooKeeperStore zookeeper) {
             return ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
                     zookeeper.name(),

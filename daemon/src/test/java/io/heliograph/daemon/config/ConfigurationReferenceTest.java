@@ -31,6 +31,9 @@ class ConfigurationReferenceTest {
     @BeforeAll
     static void readKeys() throws IOException {
         stores = KeyPage.rows();
+        Path account = Files.createDirectory(directory.resolve("account"));
+        Files.writeString(account.resolve("token"), "token");
+        Files.writeString(account.resolve("ca.crt"), "");
     }
 
     @Test
@@ -133,7 +136,7 @@ class ConfigurationReferenceTest {
         for (Row key : stores.keySet()) {
             if (!key.path().endsWith("<name>")) {
                 // problems name a store without a name by its position
-                String line = concrete(key).replace("stores.s.name", "stores.1.name") + ": is missing";
+                String line = concrete(key).replaceAll("stores.s.name$", "stores.1.name") + ": is missing";
                 List<String> problems = problems(good(key).block(container(key)).remove(key.path()), Map.of());
                 assertThat(problems.stream().anyMatch(problem -> problem.endsWith(line)))
                         .as(key.path() + " " + problems)
@@ -198,6 +201,10 @@ class ConfigurationReferenceTest {
             switch (type) {
                 case "consul" -> document.put("stores[].url", "http://127.0.0.1:8500");
                 case "zookeeper" -> document.put("stores[].connect", "127.0.0.1:2181");
+                case "etcd" -> document.put("stores[].endpoints", "http://127.0.0.1:2379");
+                case "kubernetes" -> document.put("stores[].namespace", "databases")
+                        .put("stores[].url", "https://127.0.0.1:6443")
+                        .put("stores[].service-account", "account");
                 default -> document.put("stores[].url", "jdbc:sqlite:x");
             }
         }

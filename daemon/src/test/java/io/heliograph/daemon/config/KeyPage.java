@@ -22,6 +22,7 @@ final class KeyPage {
     private static final Path RECORDS =
             Path.of("src", "main", "java", "io", "heliograph", "daemon", "config", "Configuration.java");
     private static final Path INTRODUCTION = Path.of("src", "test", "resources", "configuration", "introduction.md");
+    private static final int STORE_TYPES = Configuration.Store.class.getPermittedSubclasses().length;
     private static final Pattern COMMENT =
             Pattern.compile("(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");
     private static final Pattern PARAMETER = Pattern.compile("@param (\\w+) (.+?)(?= @param |$)");
@@ -111,7 +112,7 @@ final class KeyPage {
                     text,
                     words,
                     key.fallback(),
-                    Binder.isRequired(component) ? needed : "",
+                    key.required() || Binder.isRequired(component) ? needed : "",
                     change,
                     store,
                     meaningKey(component));
@@ -148,7 +149,7 @@ final class KeyPage {
         Map<Row, Set<String>> rows = rows();
         Stream.of(true, false)
                 .forEach(isCommon -> rows.forEach((row, stores) -> {
-                    if (isCommon == (stores.isEmpty() || stores.size() == 3)) {
+                    if (isCommon == (stores.isEmpty() || stores.size() == STORE_TYPES)) {
                         String section =
                                 row.parent().isEmpty() ? "group" : row.path().split("[.\\[]")[0];
                         tables.computeIfAbsent(section, name -> new StringBuilder(head(name, !stores.isEmpty())))
@@ -165,7 +166,7 @@ final class KeyPage {
     }
 
     private static String line(Row row, Set<String> stores) {
-        String types = stores.size() == 3 ? "all" : String.join(", ", stores);
+        String types = stores.size() == STORE_TYPES ? "all" : String.join(", ", stores);
         return "| `" + row.path() + "` | "
                 + (stores.isEmpty() ? "" : types + " | ")
                 + row.type() + " | "

@@ -2,6 +2,7 @@ package io.heliograph.daemon.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,8 +41,43 @@ class StoreProblemsTest {
     @Test
     void when_the_type_is_unknown_then_the_known_types_are_listed() {
         expect(
-                "- { name: a, type: etcd, url: x }\n",
-                "h.yaml:9: stores.a.type: 'etcd' is not one of consul, zookeeper, jdbc");
+                "- { name: a, type: redis, url: x }\n",
+                "h.yaml:9: stores.a.type: 'redis' is not one of consul, zookeeper, jdbc, etcd, kubernetes");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            textBlock =
+                    """
+                    type: etcd; endpoints: is missing
+                    type: etcd, endpoints: ["http://e:99999"]; endpoints: 'http://e:99999' should be a URL with a port
+                    type: etcd, endpoints: ["http://e:1", "https://f:1"]; endpoints: mixes http and https
+                    type: etcd, endpoints: ["http://u:secret@e:1"]; endpoints: must not contain a login
+                    type: etcd, endpoints: ["http://e:1"], prefix: /a; prefix: '/a' should end with a slash
+                    type: etcd, endpoints: ["http://e:1"], user: u; password-file: is missing
+                    type: kubernetes, namespace: n; kubeconfig: is missing, and this node does not run in a pod
+                    type: kubernetes, namespace: N, url: "https://k"; namespace: 'N' should be up to 63
+                    type: kubernetes, namespace: n, url: "http://k"; url: should begin with https://
+                    type: kubernetes, namespace: n, url: "https://k", service-account: none; service-account: cannot read
+                    type: kubernetes, namespace: n, kubeconfig: none; kubeconfig: cannot read
+                    """)
+    void when_an_etcd_or_kubernetes_store_has_a_mistake_then_one_problem_names_it(String keys, String problem) {
+        assertThat(config.problems(ConfigFile.MINIMAL + "stores:\n- { name: a, " + keys + " }\n"))
+                .singleElement()
+                .asString()
+                .startsWith("h.yaml:9: stores.a." + problem);
+    }
+
+    @Test
+    void when_two_stores_have_the_same_namespace_then_the_second_is_rejected() throws IOException {
+        Files.writeString(directory.resolve("token"), "token");
+        Files.writeString(directory.resolve("ca.crt"), "");
+        String keys = "type: kubernetes, namespace: n, url: \"https://k\", service-account: .";
+
+        expect(
+                "- { name: a, " + keys + " }\n- { name: b, port: 3307, " + keys + " }\n",
+                "h.yaml:10: stores.b.namespace: is that of another store, which would write the same Services");
     }
 
     private static final String LAYOUT = ", layout: { keys: { \"{prefix}/{alias}\": \"{host}\" } }";

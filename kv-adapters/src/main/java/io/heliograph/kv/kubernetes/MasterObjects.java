@@ -1,0 +1,251 @@
+package io.heliograph.kv.kubernetes;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.ServicePort;
+import io.fabric8.kubernetes.api.model.ServiceSpec;
+import io.fabric8.kubernetes.api.model.discovery.v1.Endpoint;
+import io.fabric8.kubernetes.api.model.discovery.v1.EndpointConditions;
+import io.fabric8.kubernetes.api.model.discovery.v1.EndpointPort;
+import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
+import io.heliograph.kv.Revision;
+import io.heliograph.net.HostLocal;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds and reads the two objects of a cluster: a Service without a selector, and its EndpointSlice. Source: Kubernetes documentation,
+ * "Services without selectors".
+ */
+record MasterObjects(KubernetesSettings settings) {
+
+    static final String MANAGED_BY = "app.kubernetes.io/managed-by";
+    static final String HELIOGRAPH = "heliograph";
+
+    private static final String REVISION = "heliograph.io/revision";
+    private static final String OWNER = "heliograph.io/owner";
+    private static final String CREATED_BY = "heliograph.io/created-by";
+    private static final String KEYS = "heliograph.io/keys";
+
+    /** Connects the port of a Service to that of its EndpointSlice. */
+    private static final String PORT_NAME = "sql";
+
+    /** The name of a Service is a label of RFC 1035. */
+    private static final Pattern SERVICE_NAME = Pattern.compile("[a-z][a-z0-9-]{0,62}");
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    /**
+     * What matters of an EndpointSlice.
+     *
+     * @param version its {@code resourceVersion}
+     * @param isManaged whether Heliograph has created it
+     * @param owner see {@link io.heliograph.kv.Owner#text}; empty for none
+     * @param keys the entries of the last write set, the head first; none after a deletion
+     * @param routes where it sends connections, each as {@code SERVICE ADDRESS PORT}
+     */
+    record Slice(
+            String name,
+            String version,
+            boolean isManaged,
+            String owner,
+            Revision revision,
+            Map<String, String> keys,
+            String addressType,
+            List<String> routes) {}
+
+    static String nameOf(String head) {
+        return head.substring(head.lastIndexOf('/') + 1) + "-master";
+    }
+
+    static boolean isValidName(String name) {
+        return SERVICE_NAME.matcher(name).matches();
+    }
+
+    String addressType() {
+        return settings.isIpv6() ? "IPv6" : "IPv4";
+    }
+
+    // ---- a master's keys
+
+    /** Whether the keys name a server; they do not after a deletion, or while they are blank. */
+    static boolean namesMaster(Map<String, String> keys) {
+        return keys.values().stream().anyMatch(value -> !value.isEmpty());
+    }
+
+    private static String value(Map<String, String> keys, String suffix) {
+        return keys.keySet().stream()
+                .findFirst()
+                .map(head -> keys.getOrDefault(head + suffix, ""))
+                .orElse("");
+    }
+
+    private String address(Map<String, String> keys) {
+        return value(keys, settings.isIpv6() ? "/ipv6" : "/ipv4");
+    }
+
+    /** Why an EndpointSlice cannot have this master; empty if it can, or the keys name none. */
+    Optional<String> problemOf(Map<String, String> keys) {
+        String master = value(keys, "");
+        if (!namesMaster(keys)) {
+            return Optional.empty();
+        } else if (address(keys).isEmpty() || !value(keys, "/port").matches("[0-9]{1,5}")) {
+            return Optional.of("its master " + master + " has no " + addressType()
+                    + " address: correct its DNS record, or the store's ip-family");
+        }
+        return HostLocal.matches(address(keys))
+                ? Optional.of("its master " + master + " has the loopback or link-local address " + address(keys)
+                        + ", which no pod can reach: publish an address of the network")
+                : Optional.empty();
+    }
+
+    /** The {@link Slice#routes} that these keys call for. */
+    List<String> routes(String name, Map<String, String> keys) {
+        return namesMaster(keys) && problemOf(keys).isEmpty()
+                ? List.of(name + " " + address(keys) + " " + value(keys, "/port"))
+                : List.of();
+    }
+
+    // ---- EndpointSlice
+
+    /** The EndpointSlice that {@link #read} would turn into this one. It has the master of the keys, unless it is to have no routes. */
+    EndpointSlice build(Slice slice) {
+        ObjectMeta metadata = metadata(slice.name());
+        metadata.setResourceVersion(slice.version().isEmpty() ? null : slice.version());
+        metadata.getLabels().put("kubernetes.io/service-name", slice.name());
+        metadata.getLabels().put("endpointslice.kubernetes.io/managed-by", "heliograph.io");
+        ObjectNode keys = JSON.createObjectNode();
+        slice.keys().forEach(keys::put);
+        metadata.setAnnotations(
+                Map.of(REVISION, slice.revision().toString(), OWNER, slice.owner(), KEYS, keys.toString()));
+
+        EndpointSlice object = new EndpointSlice();
+        object.setMetadata(metadata);
+        object.setAddressType(slice.addressType());
+        if (!slice.routes().isEmpty()) {
+            Endpoint endpoint = new Endpoint();
+            endpoint.setAddresses(List.of(address(slice.keys())));
+            endpoint.setConditions(new EndpointConditions(true, null, null));
+            object.setEndpoints(List.of(endpoint));
+            object.setPorts(
+                    List.of(new EndpointPort(null, PORT_NAME, Integer.valueOf(value(slice.keys(), "/port")), "TCP")));
+        }
+        return object;
+    }
+
+    static Slice read(EndpointSlice object) {
+        ObjectMeta metadata = object.getMetadata();
+        Map<String, String> annotations = orEmpty(metadata.getAnnotations());
+        return new Slice(
+                metadata.getName(),
+                metadata.getResourceVersion(),
+                isManaged(object),
+                annotations.getOrDefault(OWNER, ""),
+                Revision.parse(annotations.getOrDefault(REVISION, "")),
+                parseKeys(annotations.getOrDefault(KEYS, "")),
+                object.getAddressType(),
+                routesOf(object));
+    }
+
+    private static Map<String, String> parseKeys(String annotation) {
+        Map<String, String> keys = new LinkedHashMap<>();
+        try {
+            JSON.readTree(annotation)
+                    .properties()
+                    .forEach(each -> keys.put(each.getKey(), each.getValue().asText()));
+        } catch (JsonProcessingException e) {
+            // changed manually; the drift check finds the keys missing
+        }
+        return keys;
+    }
+
+    /** An endpoint that is not ready, or has another port's name, is listed too, but differs from every correct route. */
+    private static List<String> routesOf(EndpointSlice object) {
+        String service = orEmpty(object.getMetadata().getLabels()).get("kubernetes.io/service-name");
+        List<String> routes = new ArrayList<>();
+        for (Endpoint endpoint : orEmpty(object.getEndpoints())) {
+            boolean isReady = endpoint.getConditions() == null
+                    || !Boolean.FALSE.equals(endpoint.getConditions().getReady());
+            for (EndpointPort port : orEmpty(object.getPorts())) {
+                boolean isUsed = isReady && PORT_NAME.equals(port.getName()) && "TCP".equals(port.getProtocol());
+                routes.add(service + " " + String.join(",", endpoint.getAddresses()) + " " + port.getPort()
+                        + (isUsed ? "" : " unused"));
+            }
+        }
+        return routes;
+    }
+
+    // ---- Service
+
+    Service newService(String name) {
+        Service service = new Service();
+        service.setMetadata(metadata(name));
+        service.getMetadata().setAnnotations(Map.of(CREATED_BY, HELIOGRAPH));
+        service.setSpec(new ServiceSpec());
+        service.getSpec().setIpFamilies(List.of(addressType()));
+        correct(service);
+        return service;
+    }
+
+    /** Whether a Service has no selector, and has the configured port and the label by which it is listed. Its type and its other settings are the operator's. */
+    boolean isCorrect(Service service) {
+        return orEmpty(service.getSpec().getSelector()).isEmpty() && hasPort(service) && hasLabel(service);
+    }
+
+    /** Changes a Service so that it {@link #isCorrect}. */
+    void correct(Service service) {
+        Map<String, String> labels =
+                new LinkedHashMap<>(orEmpty(service.getMetadata().getLabels()));
+        labels.put(MANAGED_BY, HELIOGRAPH);
+        service.getMetadata().setLabels(labels);
+        service.getSpec().setSelector(null);
+        if (!hasPort(service)) {
+            service.getSpec().setPorts(List.of(new ServicePort(null, PORT_NAME, null, settings.port(), "TCP", null)));
+        }
+    }
+
+    private boolean hasPort(Service service) {
+        return orEmpty(service.getSpec().getPorts()).stream()
+                .anyMatch(port -> PORT_NAME.equals(port.getName())
+                        && Objects.equals(port.getPort(), settings.port())
+                        && "TCP".equals(port.getProtocol()));
+    }
+
+    // ---- both
+
+    private ObjectMeta metadata(String name) {
+        ObjectMeta metadata = new ObjectMeta();
+        metadata.setName(name);
+        metadata.setNamespace(settings.namespace());
+        metadata.setLabels(new LinkedHashMap<>(Map.of(MANAGED_BY, HELIOGRAPH)));
+        return metadata;
+    }
+
+    /** Other tools overwrite the label, but not the annotations. */
+    static boolean isManaged(HasMetadata object) {
+        Map<String, String> annotations = orEmpty(object.getMetadata().getAnnotations());
+        return hasLabel(object) || annotations.containsKey(OWNER) || annotations.containsKey(CREATED_BY);
+    }
+
+    private static boolean hasLabel(HasMetadata object) {
+        return HELIOGRAPH.equals(orEmpty(object.getMetadata().getLabels()).get(MANAGED_BY));
+    }
+
+    private static <T> List<T> orEmpty(@Nullable List<T> list) {
+        return list == null ? List.of() : list;
+    }
+
+    private static Map<String, String> orEmpty(@Nullable Map<String, String> map) {
+        return map == null ? Map.of() : map;
+    }
+}

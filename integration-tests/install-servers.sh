@@ -3,12 +3,12 @@
 #
 #   integration-tests/install-servers.sh [NAME...]
 #
-#   NAME  consul, zookeeper, mariadb, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, chromium, haproxy, pgbouncer, promtool,
-#         mariadb-backup, mysqlbinlog, sshd, openssl, curl, jq, cc, namespaces (ip and nft), or packaging (what a release needs); all of
-#         them by default
+#   NAME  consul, zookeeper, etcd, mariadb, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
+#         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, openssl, curl, jq, cc, namespaces (ip and nft), or packaging (what a
+#         release needs); all of them by default
 #
-# Keeps what is installed already, so a second run is quick. Unpacks Consul, MySQL, promtool and Kubernetes into
-# integration-tests/.servers; MySQL 8, mysqlbinlog and Kubernetes need micromamba. The others are Debian packages and need root, or sudo
+# Keeps what is installed already, so a second run is quick. Unpacks Consul, MySQL, promtool, etcd, CoreDNS and Kubernetes into
+# integration-tests/.servers; all but Consul, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
 # without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no
 # services.
 set -uo pipefail
@@ -67,7 +67,7 @@ is_installed() {
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
     namespaces) has ip && has nft ;;
     packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep ;;
-    *) have_program "$(tr '[:lower:]' '[:upper:]' <<<"$1")" "$1" ;;
+    *) have_program "$(tr '[:lower:]-' '[:upper:]_' <<<"$1")" "$1" ;;
   esac
 }
 
@@ -281,22 +281,25 @@ fetch_mysqlbinlog() {
     ln -sf ../mysql-client/bin/{mysql,mysqlbinlog} "$servers/bin" || say "cannot download mysqlbinlog: see $log"
 }
 
-# Debian has no API server, but conda-forge has. Keeps three programs, which need no other package, and no copy in the package cache.
-fetch_kubernetes() {
-  local root="$servers/kubernetes"
-  say "downloading kubernetes"
+# Takes programs that need no other package from conda-forge, and keeps no copy in the package cache.
+# $1: the name of the server; $2: its programs, separated by spaces; the other arguments are their packages.
+fetch_programs() {
+  local name="$1" root="$servers/$1" programs="$2"
+  shift 2
+  has_micromamba "$name" || return
+  say "downloading $name"
   mkdir -p "$servers/bin"
   rm -rf "$root"
-  CONDA_PKGS_DIRS="$root/packages" micromamba create -q -y --no-deps -p "$root/programs" -c conda-forge \
-    "kubernetes-server=$kubernetes_release" "kubernetes-client=$kubernetes_release" etcd >>"$log" 2>&1 &&
-    mv "$root"/programs/bin/{etcd,kubectl,kube-apiserver} "$servers/bin" || say "cannot download kubernetes: see $log"
+  # shellcheck disable=SC2086
+  CONDA_PKGS_DIRS="$root/packages" micromamba create -q -y --no-deps -p "$root/programs" -c conda-forge "$@" >>"$log" 2>&1 &&
+    (cd "$root/programs/bin" && mv $programs "$servers/bin") || say "cannot download $name: see $log"
   rm -rf "$root"
 }
 
 # --- main ---------------------------------------------------------------------------------------------------------
 
-all=(consul zookeeper mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes chromium haproxy pgbouncer promtool openssl curl jq cc
-  mariadb-backup mysqlbinlog sshd namespaces packaging)
+all=(consul zookeeper etcd mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
+  openssl curl jq cc mariadb-backup mysqlbinlog sshd namespaces packaging)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -317,7 +320,9 @@ for name in "$@"; do
     promtool) is_debian && fetch_promtool ;;
     mysql-9) is_debian && fetch_mysql ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
-    kubernetes) has_micromamba "$name" && fetch_kubernetes ;;
+    kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
+    kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;
+    etcd | coredns) fetch_programs "$name" "$name" "$name" ;;
     mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;
     mariadb-backup) packages+=(mariadb-backup) ;;
     sshd) packages+=(openssh-server openssh-client) ;;

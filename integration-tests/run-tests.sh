@@ -74,13 +74,13 @@ case "$suite" in
     integration_tags=quick
     ;;
   ci)
-    servers=(consul zookeeper mariadb postgresql pgbouncer mysql-8.4 mysql-9 chromium promtool openssl)
+    servers=(consul zookeeper etcd mariadb postgresql pgbouncer mysql-8.4 mysql-9 chromium promtool openssl)
     unit_tags='ci & !quick'
     integration_tags='ci & !quick'
     ;;
   ha) servers=(mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc) ;;
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
-  stores) servers=(consul zookeeper mariadb postgresql mysql-9 openssl) ;;
+  stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql mysql-9 openssl) ;;
   interfaces)
     servers=(consul mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq)
     integration_tags='!(quick | ci | ha | raft | stores)'

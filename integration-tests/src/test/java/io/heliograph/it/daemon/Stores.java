@@ -1,10 +1,12 @@
 package io.heliograph.it.daemon;
 
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.EtcdServer;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.it.servers.ZooKeeperServer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /** Creates entries of the {@code stores} list for real servers. A test can add more keys. */
@@ -14,6 +16,12 @@ public final class Stores {
     public static Map<String, Object> consul(String name, ConsulServer server) {
         Map<String, Object> store = store(name, "consul");
         store.put("url", server.url());
+        return store;
+    }
+
+    public static Map<String, Object> etcd(String name, EtcdServer server) {
+        Map<String, Object> store = store(name, "etcd");
+        store.put("endpoints", List.of(server.url()));
         return store;
     }
 

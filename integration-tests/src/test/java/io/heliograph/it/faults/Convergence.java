@@ -120,14 +120,17 @@ final class Convergence {
         return voters;
     }
 
-    /** Waits until each Consul holds the desired state of its node. */
+    /** Waits until each Consul and etcd holds the desired state of its node. */
     void awaitStores(FaultStores stores) throws InterruptedException {
         for (FaultNode node : running()) {
-            if (stores.consul(node.id()).isPresent()
-                    && !within(STORE_TIMEOUT, () -> entries(node, "").equals(entries(node, "&store=consul")))) {
-                findings.add(Violation.other("the Consul of " + node + " differs from the desired state "
-                        + STORE_TIMEOUT.toSeconds() + " s after all faults ended: " + entries(node, "&store=consul")
-                        + " instead of " + entries(node, "")));
+            for (FaultStores.Store store : stores.of(node.id())) {
+                String inStore = "&store=" + store.type();
+                if (!within(STORE_TIMEOUT, () -> entries(node, "").equals(entries(node, inStore)))) {
+                    findings.add(
+                            Violation.other("the " + store.type() + " of " + node + " differs from the desired state "
+                                    + STORE_TIMEOUT.toSeconds() + " s after all faults ended: " + entries(node, inStore)
+                                    + " instead of " + entries(node, "")));
+                }
             }
         }
     }

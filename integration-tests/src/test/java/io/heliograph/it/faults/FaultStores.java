@@ -2,6 +2,8 @@ package io.heliograph.it.faults;
 
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.ConsulServer.Stored;
+import io.heliograph.it.servers.EtcdServer;
+import io.heliograph.it.servers.RealServer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -13,22 +15,29 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Runs a Consul next to each node, and a {@link StoreWatch} for each Consul and internal store. Threads: any. */
+/** Runs a Consul and an etcd next to each node, and a {@link StoreWatch} for each of them and each internal store. Threads: any. */
 final class FaultStores implements AutoCloseable {
-    private static final String NAME = "consul";
 
-    private final Map<String, ConsulServer> consuls = new LinkedHashMap<>();
+    /**
+     * A store with a server.
+     *
+     * @param type also its name in the node's configuration
+     * @param address the key of the configuration that locates it, and its value
+     */
+    record Store(
+            String type, RealServer server, Map.Entry<String, Object> address, StoreWatch watch, Runnable deleteAll) {}
+
+    private final Map<String, List<Store>> external = new LinkedHashMap<>();
     private final Map<String, StoreWatch> internal = new LinkedHashMap<>();
-    private final Map<String, StoreWatch> external = new LinkedHashMap<>();
+
     private final List<StoreWatch> watches = new ArrayList<>();
 
     /**
-     * Starts a Consul for each node, or none if Consul is not installed.
+     * Starts the servers of each node, unless they are not installed.
      *
      * @param data returns the data directory of a node id
      */
@@ -41,38 +50,53 @@ final class FaultStores implements AutoCloseable {
             watches.add(watch);
         }
         for (String node : nodes) {
-            Optional<ConsulServer> consul = ConsulServer.startAt(network.commandPrefix(node), network.host(node), node);
-            if (consul.isEmpty()) {
-                System.out.println("stores: internal stores only; skipped: needs consul");
-                return;
+            List<Store> stores = new ArrayList<>();
+            ConsulServer.startAt(network.commandPrefix(node), network.host(node), node)
+                    .ifPresent(consul -> stores.add(new Store(
+                            "consul",
+                            consul,
+                            Map.entry("url", consul.url()),
+                            new StoreWatch("the Consul of " + node, consul::entries, findings),
+                            consul::deleteAll)));
+            if (EtcdServer.isInstalled()) {
+                EtcdServer etcd = EtcdServer.startAt(network.commandPrefix(node), network.host(node));
+                stores.add(new Store(
+                        "etcd",
+                        etcd,
+                        Map.entry("endpoints", List.of(etcd.url())),
+                        new StoreWatch("the etcd of " + node, etcd::entries, findings),
+                        etcd::deleteAll));
             }
-            consuls.put(node, consul.get());
-            StoreWatch watch = new StoreWatch("the Consul of " + node, consul.get()::entries, findings);
-            external.put(node, watch);
-            watches.add(watch);
+            external.put(node, stores);
+            stores.forEach(store -> watches.add(store.watch()));
         }
-        System.out.println("stores: internal stores, and a Consul next to each node");
+        for (String type : List.of("consul", "etcd")) {
+            boolean isRunning =
+                    of(nodes.get(0)).stream().anyMatch(store -> store.type().equals(type));
+            System.out.println("stores: " + (isRunning ? type + " next to each node" : "skipped: needs " + type));
+        }
     }
 
     /** The {@code stores} section in the configuration of a node. */
     List<Map<String, Object>> configuration(String node) {
-        return consul(node)
-                .map(consul -> List.<Map<String, Object>>of(Map.of(
+        return of(node).stream()
+                .map(store -> Map.of(
                         "name",
-                        NAME,
+                        store.type(),
                         "type",
-                        "consul",
-                        "url",
-                        consul.url(),
+                        store.type(),
+                        store.address().getKey(),
+                        store.address().getValue(),
                         "timeout",
                         "2s",
                         "verify-interval",
-                        "10s")))
-                .orElse(List.of());
+                        "10s"))
+                .toList();
     }
 
-    Optional<ConsulServer> consul(String node) {
-        return Optional.ofNullable(consuls.get(node));
+    /** The stores of a node, without the internal one. */
+    List<Store> of(String node) {
+        return external.getOrDefault(node, List.of());
     }
 
     /** Opens the file for each read, because a wipe replaces it. */
@@ -101,8 +125,7 @@ final class FaultStores implements AutoCloseable {
     /** Deletes all keys of a node. The watcher forgets their revisions. */
     void forget(String node) {
         Objects.requireNonNull(internal.get(node)).forget(() -> {});
-        consul(node)
-                .ifPresent(consul -> Objects.requireNonNull(external.get(node)).forget(consul::deleteAll));
+        of(node).forEach(store -> store.watch().forget(store.deleteAll()));
     }
 
     /** Number of distinct cluster states that all watches have checked. */
@@ -125,6 +148,7 @@ final class FaultStores implements AutoCloseable {
     @Override
     public void close() {
         watches.forEach(StoreWatch::close);
-        consuls.values().forEach(ConsulServer::close);
+        external.values()
+                .forEach(stores -> stores.forEach(store -> store.server().close()));
     }
 }

@@ -127,14 +127,20 @@ final class Faults {
         return new Fault(description, ids, node::resume);
     }
 
-    /** Pauses a Consul. */
+    /** Pauses a Consul or an etcd. */
     Optional<Fault> pauseStore() {
         FaultNode node = shuffled().get(0);
-        String name = "consul of " + node;
-        return stores.consul(node.id()).filter(consul -> held.add(name)).map(consul -> {
-            consul.pause();
-            return new Fault("pause the " + name, Set.of(name), consul::resume);
-        });
+        List<FaultStores.Store> own = stores.of(node.id());
+        if (own.isEmpty()) {
+            return Optional.empty();
+        }
+        FaultStores.Store store = own.get(random.nextInt(own.size()));
+        String name = store.type() + " of " + node;
+        if (!held.add(name)) {
+            return Optional.empty();
+        }
+        store.server().pause();
+        return Optional.of(new Fault("pause the " + name, Set.of(name), store.server()::resume));
     }
 
     Optional<Fault> restartStorm() {

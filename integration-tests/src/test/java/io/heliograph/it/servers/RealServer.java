@@ -7,7 +7,7 @@ import org.awaitility.core.ConditionTimeoutException;
 
 /** A real server for one test class, which can be killed, restarted and paused. */
 public abstract sealed class RealServer implements AutoCloseable
-        permits ConsulServer, ZooKeeperServer, MariaDbServer, MySqlServer, PostgresServer {
+        permits ConsulServer, EtcdServer, ZooKeeperServer, MariaDbServer, MySqlServer, PostgresServer {
     private static final Duration START_TIMEOUT = Patience.seconds(90);
 
     private final String name;

@@ -159,6 +159,18 @@ public final class ServerBinaries {
         return find("kubernetes", "KUBE_APISERVER", "kube-apiserver").map(Path::getParent);
     }
 
+    static Optional<Path> kubeProxy() {
+        return find("kube-proxy", "KUBE_PROXY", "kube-proxy");
+    }
+
+    static Optional<Path> etcd() {
+        return find("etcd", "ETCD", "etcd");
+    }
+
+    static Optional<Path> coreDns() {
+        return find("coredns", "COREDNS", "coredns");
+    }
+
     /** Runs PostgreSQL under another account when the tests run as root. */
     static Optional<Path> setpriv() {
         return find("postgresql", "SETPRIV", "setpriv");
@@ -167,7 +179,7 @@ public final class ServerBinaries {
     /**
      * Skips the test, or fails it if {@code CI=true}.
      *
-     * @param server consul, zookeeper, mariadb, mysql, postgresql, openssl, chromium, haproxy, pgbouncer, curl, jq, promtool or kubernetes
+     * @param server its name in {@code install-servers.sh}
      */
     public static RuntimeException missing(String server) {
         if ("true".equals(System.getenv("CI"))) {

@@ -4,6 +4,7 @@
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
 #   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes two to four minutes
@@ -12,7 +13,7 @@
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent or --endurance: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent, --endurance or --pools: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -42,6 +43,10 @@
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
 # values, and every round healed. The hooks need mariadb-backup or mysqlbinlog, which install-servers.sh installs.
 #
+# --pools runs HikariCP with Connector/J through HAProxy, a DNS name and a Kubernetes Service, during a switchover, a crash and a hang. It
+# prints the outage of each pool. The exit code is 0 if every writer followed the master, the reader returned to a replica, and no
+# acknowledged row was lost. It also needs etcd, coredns, kubernetes and kube-proxy.
+#
 # Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
 # runs can share a machine.
 set -uo pipefail
@@ -53,6 +58,7 @@ classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
 rounds=
+pools=no
 scenario_option=
 semi_sync=no
 async=no
@@ -76,6 +82,7 @@ while [ $# -gt 0 ]; do
       rounds="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
+    --pools) pools=yes practice=reparent && options+=(--pools yes) ;;
     --seed) seed="$2" && shift ;;
     --minutes) minutes="$2" && shift ;;
     --server) server="$2" && shift ;;
@@ -96,10 +103,11 @@ while [ $# -gt 0 ]; do
   shift
 done
 [ -z "$rounds" ] || [ -z "$scenario_option" ] || fail "--endurance excludes $scenario_option"
+[ "$pools" = no ] || [ -z "$rounds$scenario_option" ] || fail "--pools excludes ${scenario_option:---endurance}"
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent or --endurance"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance or --pools"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"
@@ -110,6 +118,7 @@ for tool in ip nft haproxy; do
 done
 length="$minutes minutes"
 [ -z "$rounds" ] || length="$rounds rounds"
+[ "$pools" = no ] || length=pools
 printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"
 
 # runs that start together build one after the other

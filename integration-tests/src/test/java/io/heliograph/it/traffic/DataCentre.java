@@ -41,6 +41,8 @@ final class DataCentre implements AutoCloseable {
                 "set sql_log_bin = 0",
                 "create user " + APPLICATION + "@'%' identified by '" + PASSWORD + "'",
                 "grant select, insert on heliograph.* to " + APPLICATION + "@'%'",
+                "create user " + PooledClient.READER + "@'%' identified by '" + PASSWORD + "'",
+                "grant select on heliograph.* to " + PooledClient.READER + "@'%'",
                 "create table heliograph.traffic (centre int, number int, server int, sent bigint, at bigint, primary key (centre, number))",
                 "create table heliograph.documents (batch int, number int, body text, primary key (batch, number))");
     }

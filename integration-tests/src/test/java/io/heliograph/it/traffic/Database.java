@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,6 +146,8 @@ abstract sealed class Database {
                 .atMost(CATCH_UP_TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInSameThread()
+                .ignoreExceptionsInstanceOf(
+                        SQLNonTransientConnectionException.class) // a former master is being drained
                 .until(() -> query("select " + waitFunction() + "('" + gtids + "', 10) as result", "result")
                         .equals("0"));
     }

@@ -71,6 +71,7 @@ final class HeliographPractice implements Practice {
      * @param reparents whether Heliograph runs switchovers and failovers itself, without the promotion script
      * @param allowsDataLoss whether an automatic failover may lose the last rows
      * @param rebuildHooks null unless {@link #startWithAutoRebuild} follows
+     * @param moreStores items for the list of stores, as YAML
      */
     HeliographPractice(
             List<DataCentre> centres,
@@ -78,7 +79,8 @@ final class HeliographPractice implements Practice {
             boolean hasFence,
             boolean reparents,
             boolean allowsDataLoss,
-            @Nullable RebuildHooks rebuildHooks)
+            @Nullable RebuildHooks rebuildHooks,
+            Map<DataCentre, String> moreStores)
             throws IOException {
         this.allowsDataLoss = allowsDataLoss;
         this.hasHook = hasHook;
@@ -136,6 +138,7 @@ final class HeliographPractice implements Practice {
                                             ? ", blank-without-quorum: " + BLANK_WITHOUT_QUORUM.toSeconds() + "s"
                                             : ""),
                     StandardOpenOption.APPEND);
+            Files.writeString(file, moreStores.getOrDefault(centre, ""), StandardOpenOption.APPEND);
             List<String> command = new ArrayList<>(centre.inside());
             command.addAll(List.of(Distribution.script().toString(), "server", "--config", file.toString()));
             nodes.put(centre.number(), new ProcessHost(TestDirectory.create("node-" + centre), command));
@@ -157,6 +160,18 @@ final class HeliographPractice implements Practice {
             enableAutoFailover();
         }
         startProxies();
+    }
+
+    /** Instead of {@link #start}, and without its proxies. The nodes can then drain an old master. */
+    void startWithRecommendedPrivileges(DataCentre master) throws SQLException {
+        master.run("grant select on mysql.* to helio@'%'");
+        register(master);
+        enableAutoFailover();
+    }
+
+    /** Has the CA and the tokens. */
+    Path cliDirectory() {
+        return directory.path().resolve("heliograph");
     }
 
     /** Instead of {@link #start}. Forces nothing, and gives the nodes only the accounts and privileges that {@code doctor} prints. */

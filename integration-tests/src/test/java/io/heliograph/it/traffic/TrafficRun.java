@@ -27,7 +27,7 @@ public final class TrafficRun {
 
     /**
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered; if Heliograph
-     * reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see {@link Endurance#run}.
+     * reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -51,7 +51,9 @@ public final class TrafficRun {
             }
             boolean hasPassed = database.isRebuilding()
                     ? runEndurance(options, centres, parts)
-                    : runScenarios(options, database, centres, parts);
+                    : options.containsKey("--pools")
+                            ? runPools(options, centres, parts)
+                            : runScenarios(options, database, centres, parts);
             status = hasPassed ? 0 : 1;
         } finally {
             Collections.reverse(parts);
@@ -69,11 +71,28 @@ public final class TrafficRun {
         parts.add(hooks);
         Supervisor supervisor = new Supervisor(databases);
         parts.add(supervisor);
-        HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks);
+        HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks, Map.of());
         parts.add(heliograph);
         parts.add(() -> saveLogs(options, heliograph));
         return new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks)
                 .run(Integer.parseInt(options.get("--endurance")), new Random(Long.parseLong(options.get("--seed"))));
+    }
+
+    private static boolean runPools(Map<String, String> options, List<DataCentre> centres, List<AutoCloseable> parts)
+            throws Exception {
+        DataCentre home = centres.get(1);
+        Recipes recipes = new Recipes(home, parts);
+        HeliographPractice heliograph =
+                new HeliographPractice(centres, false, false, true, false, null, Map.of(home, recipes.stores()));
+        parts.add(heliograph);
+        parts.add(() -> saveLogs(options, heliograph));
+        Operator operator = new Operator(
+                centres, new Links(CENTRES, true), heliograph, new Random(Long.parseLong(options.get("--seed"))));
+        heliograph.startWithRecommendedPrivileges(operator.master());
+        recipes.startProxy(heliograph.cliDirectory());
+        Pools pools = new Pools(home, recipes.serviceAddress(), operator, heliograph);
+        parts.add(pools);
+        return pools.run(centres);
     }
 
     private static boolean runScenarios(
@@ -96,7 +115,8 @@ public final class TrafficRun {
                         options.get("--fence").equals("yes"),
                         database.isReparenting(),
                         !database.isSemiSync(),
-                        null);
+                        null,
+                        Map.of());
         parts.add(practice);
         parts.add(() -> saveLogs(options, practice));
         return run(options, centres, entries, links, practice);

@@ -6,8 +6,8 @@
 #   --clusters N,M   publish N clusters of five keys, then M; 1000,10000 by default
 #   --failovers N    time N failovers; 200 by default
 #   --parts P,…      "single" failovers, "mass" for 1,000 at once, "detected" for promotions without a hook,
-#                    "monitoring" for the CPU time of probes, "growth" for groups of 100 clusters up to the larger N;
-#                    default: the first three
+#                    "monitoring" for the CPU time of probes, "growth" for groups of 100 clusters up to the larger N,
+#                    "etcd" and "kubernetes" for these stores; default: the first three
 #   --former COMMIT  also build this commit, run its own benchmark, and print its figures beside the others
 #   --no-build       use the existing distribution and test classes
 #
@@ -48,8 +48,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6},[0-9]{1,6}$ ]] || fail "--clusters must be two numbers separated by a comma, not '$clusters'"
 [[ "$failovers" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--failovers must be a number, not '$failovers'"
 
-[[ "$parts," =~ ^((single|mass|detected|monitoring|growth),)+$ ]] ||
-  fail "--parts must be single, mass, detected, monitoring or growth, not '$parts'"
+[[ "$parts," =~ ^((single|mass|detected|monitoring|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, detected, monitoring, growth, etcd or kubernetes, not '$parts'"
 [ -z "$former" ] || git -C "$root" cat-file -e "$former^{commit}" 2>/dev/null || fail "--former must be a commit, not '$former'"
 
 # shellcheck source=build-runner.sh

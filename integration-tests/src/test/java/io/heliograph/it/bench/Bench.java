@@ -10,6 +10,7 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.KubernetesApiServer;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -82,7 +83,7 @@ public final class Bench implements AutoCloseable {
 
     /**
      * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of failovers, and the parts
-     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code growth}
+     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code growth}, {@code etcd}, {@code kubernetes}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -110,6 +111,23 @@ public final class Bench implements AutoCloseable {
         }
         if (parts.contains("detected") || parts.contains("monitoring")) {
             measureMonitored(report, Math.min(most, MASS), parts);
+        }
+        if (parts.contains("etcd")) {
+            try (RawEtcd one = new RawEtcd();
+                    RawEtcd two = new RawEtcd();
+                    RawEtcd three = new RawEtcd()) {
+                new StoreBench(List.of(one, two, three))
+                        .measure(report, "etcd", counts[0], Integer.parseInt(arguments[2]));
+            }
+        }
+        if (parts.contains("kubernetes")) {
+            try (KubernetesApiServer server = KubernetesApiServer.start()) {
+                new StoreBench(List.of(
+                                new RawKubernetes(server, "dc1"),
+                                new RawKubernetes(server, "dc2"),
+                                new RawKubernetes(server, "dc3")))
+                        .measure(report, "Kubernetes", counts[0], Integer.parseInt(arguments[2]));
+            }
         }
         report.print(System.out);
     }
@@ -162,7 +180,7 @@ public final class Bench implements AutoCloseable {
         awaitDelivered(group.nodes());
     }
 
-    private static void inParallel(List<Callable<Void>> tasks) {
+    static void inParallel(List<Callable<Void>> tasks) {
         List<CompletableFuture<Void>> running = new ArrayList<>();
         for (Callable<Void> task : tasks) {
             CompletableFuture<Void> done = new CompletableFuture<>();

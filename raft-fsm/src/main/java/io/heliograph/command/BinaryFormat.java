@@ -246,7 +246,7 @@ public final class BinaryFormat {
             writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
             writeHostPorts(out, entry.formerSources());
             writeString(out, entry.fencedGtids());
-            writeString(out, entry.erasedGtids());
+            writeString(out, entry.ambiguousGtids());
             writeOptional(out, entry.rebuild(), BinaryFormat::writeRebuild);
         }
     }

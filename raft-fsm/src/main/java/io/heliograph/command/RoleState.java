@@ -107,8 +107,8 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
      *     if one of them is promoted
      * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
-     * @param erasedGtids errant transactions that it has, or may have, and that a rebuild has erased on another server, or that have that server's id. That server reuses
-     *     their GTIDs, so that a comparison with the master stops showing them
+     * @param ambiguousGtids errant transactions that it has, or may have, and whose GTIDs another server can reuse: a rebuild has erased them there, or
+     *     they have that server's id. After the reuse, a comparison with the master no longer shows them
      * @param rebuild the running or last one; null for none
      */
     public record Server(
@@ -116,7 +116,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             Set<Flag> flags,
             List<HostPort> formerSources,
             String fencedGtids,
-            String erasedGtids,
+            String ambiguousGtids,
             @Nullable Rebuild rebuild) {
 
         static final Server NONE = new Server("", Set.of(), List.of(), "", "", null);
@@ -183,7 +183,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         return protection == Protection.RELEASING_COMMITS
                 || servers.values().stream()
                         .anyMatch(each -> !Collections.disjoint(each.flags(), PENDING)
-                                || !each.erasedGtids().isEmpty()
+                                || !each.ambiguousGtids().isEmpty()
                                 || (each.rebuild() != null && each.rebuild().isRunning()));
     }
 
@@ -260,7 +260,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                                 next,
                                 before.formerSources(),
                                 before.fencedGtids(),
-                                before.erasedGtids(),
+                                before.ambiguousGtids(),
                                 before.rebuild()))
                 : this;
     }
@@ -268,20 +268,21 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     public RoleState withRun(HostPort server, String run) {
         Server old = of(server);
         return with(
-                server, new Server(run, old.flags, old.formerSources, old.fencedGtids, old.erasedGtids, old.rebuild));
+                server,
+                new Server(run, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
     }
 
     public RoleState withFormerSources(HostPort server, List<HostPort> sources) {
         Server old = of(server);
-        return with(server, new Server(old.run, old.flags, sources, old.fencedGtids, old.erasedGtids, old.rebuild));
+        return with(server, new Server(old.run, old.flags, sources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
     }
 
     public RoleState withFencedGtids(HostPort server, String gtids) {
         Server old = of(server);
-        return with(server, new Server(old.run, old.flags, old.formerSources, gtids, old.erasedGtids, old.rebuild));
+        return with(server, new Server(old.run, old.flags, old.formerSources, gtids, old.ambiguousGtids, old.rebuild));
     }
 
-    public RoleState withErasedGtids(HostPort server, String gtids) {
+    public RoleState withAmbiguousGtids(HostPort server, String gtids) {
         Server old = of(server);
         return with(server, new Server(old.run, old.flags, old.formerSources, old.fencedGtids, gtids, old.rebuild));
     }
@@ -289,7 +290,8 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
         Server old = of(server);
         return with(
-                server, new Server(old.run, old.flags, old.formerSources, old.fencedGtids, old.erasedGtids, rebuild));
+                server,
+                new Server(old.run, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, rebuild));
     }
 
     /** Begins a rebuild. It continues the timeline of one that did not complete, which names the saved transactions. */
@@ -385,7 +387,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         RoleState next = NONE;
         for (HostPort server : servers.keySet()) {
             next = next.withRebuild(server, of(server).rebuild())
-                    .withErasedGtids(server, of(server).erasedGtids())
+                    .withAmbiguousGtids(server, of(server).ambiguousGtids())
                     .withAbortedRebuild(server, "aborted, because the group was restored")
                     .without(server, Flag.STOP_CLONE);
             // it may have been rebuilt and written to since the snapshot

@@ -852,7 +852,7 @@ public final class StateMachine {
             RegisteredCluster accepted = cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
             RoleState roles = cluster.roles()
                     .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
-                    .withErasedGtids(server, "");
+                    .withAmbiguousGtids(server, "");
             return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
         });
     }

@@ -580,7 +580,7 @@ public final class Candidates {
                     ServerClauses.errantWithRemedy(probe.errant()),
                     Condition.ERRANT_TRANSACTIONS));
         }
-        GtidSet erased = ErrantTransactions.erasedElsewhere(cluster.roles(), server, probe.server());
+        GtidSet erased = ErrantTransactions.ambiguousOn(cluster.roles(), server, probe.server());
         if (!erased.isEmpty()) {
             return Optional.of(new Fault(
                     Kind.ERRANT_TRANSACTIONS, RebuildText.holdsErased(erased), Condition.ERRANT_TRANSACTIONS));

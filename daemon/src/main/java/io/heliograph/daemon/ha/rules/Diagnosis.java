@@ -187,7 +187,7 @@ public record Diagnosis(
                 .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
                 .subtract(current.executed())
                 .subtract(former.executed().of(current.id())) // received since the master's last probe
-                .union(ErrantTransactions.erasedElsewhere(cluster.roles(), server, former));
+                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, former));
         boolean isKnown = !errant.isEmpty() && view.isReachable(master);
         // a receiver that has lost the master says nothing about errant transactions
         boolean hasRejoined = view.rootOf(server).equals(master)

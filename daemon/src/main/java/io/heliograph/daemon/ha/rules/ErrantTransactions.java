@@ -158,13 +158,13 @@ public final class ErrantTransactions {
                 ? GtidSet.NONE
                 : view.reachable().stream()
                         .map(other -> status.ownMissingFrom(view.get(other).server())
-                                .subtract(GtidSet.parse(roles.of(other).erasedGtids())))
+                                .subtract(GtidSet.parse(roles.of(other).ambiguousGtids())))
                         .reduce(GtidSet.NONE, GtidSet::union);
     }
 
-    /** Those of a server's {@link RoleState.Server#erasedGtids} that it has. */
-    static GtidSet erasedElsewhere(RoleState roles, HostPort server, ServerStatus status) {
-        GtidSet erased = GtidSet.parse(roles.of(server).erasedGtids());
+    /** Those of a server's {@link RoleState.Server#ambiguousGtids} that it has. */
+    static GtidSet ambiguousOn(RoleState roles, HostPort server, ServerStatus status) {
+        GtidSet erased = GtidSet.parse(roles.of(server).ambiguousGtids());
         return erased.isEmpty() ? erased : erased.intersection(status.allTransactions());
     }
 }

@@ -138,7 +138,7 @@ public final class RebuildCheck {
             unique = isWitness ? unique.subtract(view.get(other).server().history()) : unique;
         }
         return (recipient.isConnected() ? unique.subtract(unique.of(source.id())) : unique)
-                .union(ErrantTransactions.erasedElsewhere(roles, server, status))
+                .union(ErrantTransactions.ambiguousOn(roles, server, status))
                 .union(writtenSinceErasure());
     }
 

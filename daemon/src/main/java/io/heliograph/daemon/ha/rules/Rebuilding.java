@@ -353,9 +353,9 @@ final class Rebuilding {
                     probe.isReachable() ? erased.intersection(probe.server().allTransactions()) : erased;
             next = other.equals(server)
                     ? next
-                    : next.withErasedGtids(
+                    : next.withAmbiguousGtids(
                             other,
-                            GtidSet.parse(state.of(other).erasedGtids())
+                            GtidSet.parse(state.of(other).ambiguousGtids())
                                     .union(held)
                                     .toString());
         }
@@ -485,7 +485,7 @@ final class Rebuilding {
             return insist(new Operation.Fence());
         }
         RoleState replaced = AutoRebuild.withoutEvidence(state, server)
-                .withErasedGtids(server, "")
+                .withAmbiguousGtids(server, "")
                 .without(
                         server,
                         Flag.INCOMPLETE,

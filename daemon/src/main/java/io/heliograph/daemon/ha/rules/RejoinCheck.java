@@ -62,7 +62,7 @@ public final class RejoinCheck {
         }
         GtidSet errant = status.retrieved()
                 .subtract(view.get(master).server().executed())
-                .union(ErrantTransactions.erasedElsewhere(cluster.roles(), server, status));
+                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, status));
         if (!errant.isEmpty()) {
             return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
         }

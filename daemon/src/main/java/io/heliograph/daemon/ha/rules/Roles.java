@@ -162,7 +162,7 @@ public final class Roles {
     private RoleState nextState() {
         RoleState next = state;
         for (HostPort server : replicas()) {
-            next = withErasedGtids(
+            next = withAmbiguousGtids(
                     AutoRebuild.observe(cluster, next, server, at(server).server()), server);
             next = hasWritableMaster() || state.has(server, Flag.REPLACED)
                     ? noteProcess(cluster, next, server, at(server))
@@ -213,20 +213,19 @@ public final class Roles {
      * A server stays errant while it has transactions whose GTIDs another server can reuse: those that a rebuild has erased there, and those that it has
      * written under that server's id. One that has none is no longer suspected.
      */
-    private RoleState withErasedGtids(RoleState next, HostPort server) {
-        GtidSet held =
-                ErrantTransactions.erasedElsewhere(next, server, at(server).server());
+    private RoleState withAmbiguousGtids(RoleState next, HostPort server) {
+        GtidSet held = ErrantTransactions.ambiguousOn(next, server, at(server).server());
         String id = at(server).server().id();
-        GtidSet ambiguous = replicas().stream()
+        GtidSet underSharedId = replicas().stream()
                         .anyMatch(other ->
                                 !other.equals(server) && at(other).server().id().equals(id))
                 ? at(server).errant()
                 : GtidSet.NONE;
-        if (!held.contains(ambiguous)) {
-            return next.withErasedGtids(server, held.union(ambiguous).toString())
+        if (!held.contains(underSharedId)) {
+            return next.withAmbiguousGtids(server, held.union(underSharedId).toString())
                     .with(server, Flag.ERRANT);
         }
-        return held.isEmpty() ? next.withErasedGtids(server, "") : next.with(server, Flag.ERRANT);
+        return held.isEmpty() ? next.withAmbiguousGtids(server, "") : next.with(server, Flag.ERRANT);
     }
 
     /** A failover stops the receivers. The log lists them first, also that of a replica which has returned since the failover began. */
@@ -729,7 +728,7 @@ public final class Roles {
     private boolean hasDiverged(HostPort server) {
         ServerStatus status = at(server).server();
         ServerStatus source = at(master).server();
-        if (!ErrantTransactions.erasedElsewhere(state, server, status).isEmpty()) {
+        if (!ErrantTransactions.ambiguousOn(state, server, status).isEmpty()) {
             return true;
         } else if (isAttached(server)) {
             // a privileged client can have written to the old master after its demotion

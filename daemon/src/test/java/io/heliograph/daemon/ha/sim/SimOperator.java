@@ -550,7 +550,7 @@ final class SimOperator {
             sim.erasures.onCopied(server);
             RoleState roles = sim.cluster().roles();
             if (roles.has(server.address(), RoleState.Flag.INCOMPLETE)
-                    || !roles.of(server.address()).erasedGtids().isEmpty()) {
+                    || !roles.of(server.address()).ambiguousGtids().isEmpty()) {
                 acknowledge(server.address());
             }
         } else if (server.hasApplierError()) {

@@ -45,8 +45,11 @@ final class AdminLoop {
     private final Consumer<Sample<Map<HostPort, Outcome<ServerStatus>>>> decide;
     /** The call in flight on each server. There is at most one. */
     private final Map<HostPort, Call<?>> busy = new HashMap<>();
-    /** Servers whose last read succeeded. A round waits for no others. */
+    /** Servers whose last read succeeded. A round waits for them. */
     private final Set<HostPort> responsive = new HashSet<>();
+
+    /** Servers whose port refused the last read. Outside a reparent, a round waits for them too: a rebuild must see that its server is stopped. */
+    private final Set<HostPort> refusing = new HashSet<>();
 
     /** The wait in progress; null while the loop is stopped. */
     private @Nullable Wait wait;
@@ -100,6 +103,7 @@ final class AdminLoop {
      */
     void start(Collection<HostPort> reachable) {
         responsive.clear();
+        refusing.clear();
         responsive.addAll(reachable);
         isConfirmed = false;
         beginRound();
@@ -171,6 +175,7 @@ final class AdminLoop {
         Set<HostPort> awaited = new HashSet<>();
         Wait reads = new Wait(ROUND_TIMEOUT, () -> {
             isConfirmed &= !responsive.removeAll(awaited);
+            refusing.removeAll(awaited);
             if (guard.holds(context.state(), alias, context.leaderTerm())) {
                 sleep(RETRY_INTERVAL); // superseded by the decision, unless that fails
                 decide.accept(new Sample<>(new HashMap<>(outcomes), sent, context.moment()));
@@ -183,12 +188,16 @@ final class AdminLoop {
             if (busy.containsKey(server) || skipped.contains(server)) {
                 continue;
             }
-            if (responsive.contains(server) && isNeeded(cluster, server)) {
+            if (isAwaited(cluster, server)) {
                 awaited.add(server);
                 reads.pending++;
             }
             call(server, new Call.ReadLocked(alias, server), result -> {
                 outcomes.put(server, result.value());
+                refusing.remove(server);
+                if (result.value().state() == Outcome.State.REFUSED) {
+                    refusing.add(server);
+                }
                 if (result.value().value() == null) {
                     isConfirmed &= !responsive.remove(server);
                 } else {
@@ -204,6 +213,12 @@ final class AdminLoop {
             Wait anyResponse = new Wait(RETRY_INTERVAL, reads.then);
             anyResponse.pending = 1;
         }
+    }
+
+    private boolean isAwaited(RegisteredCluster cluster, HostPort server) {
+        return refusing.contains(server)
+                ? !cluster.isReparenting()
+                : responsive.contains(server) && isNeeded(cluster, server);
     }
 
     /** A distant third server must not prolong the outage of a switchover. */

@@ -205,6 +205,19 @@ class RebuildScenarioTest extends Scenario {
         assertThat(sim.erasures.count()).isOne();
     }
 
+    @Test
+    void when_a_stopped_recipient_is_the_most_distant_server_then_the_hook_starts_at_the_first_attempt() {
+        start(three(MARIADB));
+        sim.distanceMillis[last.index()] = 30;
+        last.kill();
+        sim.run(3_000);
+
+        heliograph("rebuild orders db3:3306 --discard-errant");
+
+        expect(last, Phase.COMPLETED);
+        assertThat(rebuildOf(last).timeline()).extracting(Step::type).containsOnlyOnce(Step.Type.COPYING);
+    }
+
     @ParameterizedTest
     @CsvSource({MYSQL + ", 1", MARIADB + ", 2"})
     void when_the_leader_dies_during_a_copy_then_a_clone_continues_and_a_hook_runs_again(String version, int erasures) {

@@ -62,8 +62,10 @@ final class RawKubernetes implements StoreBench.Store {
 
     @Override
     public void watch(Runnable changed) {
+        // Without a version, the API server waits for its cache to reach etcd's revision, which takes a write of an
+        // EndpointSlice.
         HttpResponse<Stream<String>> events = http.sendAsync(
-                        request("?watch=true").build(), BodyHandlers.ofLines())
+                        request("?watch=true&resourceVersion=0").build(), BodyHandlers.ofLines())
                 .join();
         Thread thread = new Thread(() -> events.body().forEach(event -> changed.run()), "watch-" + namespace);
         thread.setUncaughtExceptionHandler(

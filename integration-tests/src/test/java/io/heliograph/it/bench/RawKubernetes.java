@@ -13,12 +13,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A namespace, and a minimal client that replaces EndpointSlices without a {@code resourceVersion}, as many at a time as a node does. */
 final class RawKubernetes implements StoreBench.Store {
     private static final int PARALLEL_WRITES = 16;
+    private static final Pattern VERSION = Pattern.compile("\"resourceVersion\":\"(\\d+)\"");
     private static final String SLICE =
             """
             {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"raw%d"},"addressType":"IPv4",
@@ -30,6 +33,9 @@ final class RawKubernetes implements StoreBench.Store {
     private final String token;
     private final HttpClient http;
     private int created;
+
+    /** Of the last event. Without one, the API server would wait for its cache to reach etcd's revision, which takes a write of an EndpointSlice. */
+    private volatile String version = "0";
 
     RawKubernetes(KubernetesApiServer server, String namespace) throws IOException {
         this.namespace = namespace;
@@ -62,16 +68,32 @@ final class RawKubernetes implements StoreBench.Store {
 
     @Override
     public void watch(Runnable changed) {
-        // Without a version, the API server waits for its cache to reach etcd's revision, which takes a write of an
-        // EndpointSlice.
-        HttpResponse<Stream<String>> events = http.sendAsync(
-                        request("?watch=true&resourceVersion=0").build(), BodyHandlers.ofLines())
-                .join();
-        Thread thread = new Thread(() -> events.body().forEach(event -> changed.run()), "watch-" + namespace);
-        thread.setUncaughtExceptionHandler(
-                (unused, failure) -> {}); // the stream ends with the server; before that, the benchmark times out
+        Stream<String> first = openWatch();
+        Thread thread = new Thread(
+                // the API server ends the watch of a client that falls behind
+                () -> Stream.iterate(first, ended -> openWatch())
+                        .forEach(events -> events.forEach(event -> {
+                            Matcher found = VERSION.matcher(event);
+                            if (!found.find()) {
+                                throw new IllegalStateException("the watch has failed: " + event);
+                            }
+                            version = found.group(1);
+                            changed.run();
+                        })),
+                "watch-" + namespace);
+        thread.setUncaughtExceptionHandler((unused, failure) -> {
+            if (failure instanceof IllegalStateException) { // otherwise, the server has been stopped
+                System.err.println(failure.getMessage());
+            }
+        });
         thread.setDaemon(true);
         thread.start();
+    }
+
+    private Stream<String> openWatch() {
+        return http.sendAsync(request("?watch=true&resourceVersion=" + version).build(), BodyHandlers.ofLines())
+                .join()
+                .body();
     }
 
     @Override

@@ -15,6 +15,7 @@
   <!-- logs each request with an invalid Host header -->
   <logger name="org.eclipse.jetty.util.HostPort" level="error"/>
   <logger name="io.netty" level="error"/>
+  <logger name="io.grpc" level="error"/>
   <root level="info">
     <appender-ref ref="console"/>
   </root>

@@ -26,6 +26,9 @@ final class FaultNode {
     /** Name of the group. */
     static final String CLUSTER = "faults";
 
+    /** How long a node may take to exit after a write has failed. */
+    private static final long FAIL_STOP_MILLIS = 3_000;
+
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int EXIT_TIMEOUT_SECONDS = 30;
 
@@ -262,6 +265,13 @@ final class FaultNode {
     /** Ends the disk fault. Starts the node if it has stopped. */
     void recover(Client client) {
         impairment.end();
+        Process running = process;
+        if (exitExpected && running != null) {
+            // a write may have failed just now
+            running.onExit()
+                    .completeOnTimeout(running, FAIL_STOP_MILLIS, TimeUnit.MILLISECONDS)
+                    .join();
+        }
         synchronized (this) {
             exitExpected = false;
             paused = false;

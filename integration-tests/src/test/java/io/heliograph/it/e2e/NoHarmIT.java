@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -120,7 +121,11 @@ class NoHarmIT {
 
         majority.forEach(HeliographNode::pause);
         long begin = System.nanoTime();
-        eventually(() -> assertThat(isWritable(1)).isFalse());
+        // the fence disconnects this test, too
+        await("the self-fence")
+                .atMost(SOON)
+                .ignoreException(SQLNonTransientConnectionException.class)
+                .until(() -> !isWritable(1));
         report(product + ": self-fence after the leader has stalled", begin);
         alone.kill9();
         servers.network(2).heal();

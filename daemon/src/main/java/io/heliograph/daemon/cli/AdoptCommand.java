@@ -70,7 +70,7 @@ final class AdoptCommand extends ClientCommand {
         }
         if (!printedAsJson(response)) {
             print(rows, group);
-            printChanges(foreign, epoch, newEpoch);
+            printChanges(foreign, epoch, newEpoch, rows.stream().allMatch(row -> row.problem.isEmpty()));
         }
         return ExitCodes.DONE;
     }
@@ -122,12 +122,13 @@ final class AdoptCommand extends ClientCommand {
         }
     }
 
-    private void printChanges(List<String> foreign, long epoch, long newEpoch) {
+    private void printChanges(List<String> foreign, long epoch, long newEpoch, boolean areAllRead) {
         foreign.forEach(name -> printLine("store " + name + (dryRun ? " would be" : "") + " adopted"));
         if (newEpoch > 0) {
             out().println("epoch " + (dryRun ? "would be " : "") + "raised from " + epoch + " to " + newEpoch);
         } else if (foreign.isEmpty()) {
-            out().println("nothing to adopt; the epoch is " + epoch);
+            out().println("nothing to adopt" + (areAllRead ? "" : " in the stores that could be read")
+                    + "; the epoch is " + epoch);
         }
     }
 

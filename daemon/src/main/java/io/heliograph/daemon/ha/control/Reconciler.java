@@ -127,6 +127,11 @@ final class Reconciler {
 
     private void drained(HostPort server, Outcome<Integer> outcome) {
         isDraining = false;
+        outcome.result()
+                .filter(count -> count > 0)
+                .ifPresent(count -> context.log(
+                        Level.INFO,
+                        "Drained the former master " + server + " in " + alias + "; connections closed: " + count));
         if (outcome.state() == Outcome.State.ERROR && undrained.add(server)) {
             context.log(
                     Level.WARN,

@@ -348,12 +348,13 @@ public final class PromotionDetector {
             return reject(server, Condition.NONE, reason);
         }
         // a replica that has only lost its connection to a working master has not been promoted
-        boolean isReconnecting = members.isWritable
+        boolean mayBeWorking = members.isWritable || (!members.isDead && !master.isReachable());
+        boolean isReconnecting = mayBeWorking
                 && published.equals(probe.source())
                 && probe.server().isReplicating();
         if ((probe.receiving() || isReconnecting)
                 && !server.equals(view.get(probe.source()).source())
-                && (members.isWritable || !published.equals(probe.source()))) {
+                && (mayBeWorking || !published.equals(probe.source()))) {
             return reject(server, Condition.NONE, ServerClauses.stillReplicates(probe.source()));
         }
         boolean isPostgres = probe.server().timeline() > 0;

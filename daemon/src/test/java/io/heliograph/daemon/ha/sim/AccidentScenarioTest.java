@@ -671,4 +671,15 @@ class AccidentScenarioTest extends OtherToolsScenario {
         tools.report(db(3));
         expectPublished(db(1));
     }
+
+    @Test
+    void when_a_hook_reports_a_writable_replica_that_a_full_master_refuses_then_it_is_not_published() {
+        startWithWritableReplica(MYSQL, 3);
+        await(LONG);
+        db(1).setOutOfConnections(true);
+        db(3).reconnect();
+        await(6);
+        tools.report(db(3));
+        expectPublished(db(1));
+    }
 }

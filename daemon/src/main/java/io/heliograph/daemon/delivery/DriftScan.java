@@ -2,7 +2,6 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.Entry;
-import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
@@ -69,11 +68,11 @@ final class DriftScan {
         return drifted;
     }
 
-    /** Reads the range below the prefix, or our keys one by one if other applications store too much there. */
+    /** Reads the range below the prefix, or our keys one by one if that fails: with the data of other applications, the range can be too large, or time out. */
     private void read(StoreAdapter adapter, String prefix, Set<String> keys) throws StoreException {
         try {
             keep(adapter.read(prefix), keys);
-        } catch (ReadLimitExceededException e) {
+        } catch (StoreException e) {
             List<String> ours = keys.stream()
                     .filter(key -> DesiredState.isBelow(key, prefix))
                     .toList();

@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drift checks of a worker, and their consequences. */
 class DeliveryDriftTest {
@@ -151,13 +153,17 @@ class DeliveryDriftTest {
         assertThat(watched.worker.status().lastError()).isEqualTo("1 of 2 services not written");
     }
 
-    @Test
-    void when_other_applications_fill_the_store_then_our_keys_are_read_one_by_one() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_other_applications_fill_the_store_then_our_keys_are_read_one_by_one(boolean timesOut) {
         state.put("t/a", "1");
         state.put("t/b", "1");
         worker.step();
         worker.step();
         store.exceedReadLimit(true);
+        if (timesOut) {
+            store.timeOutRanges();
+        }
         store.changeManually("t/a", "other");
         clock.advance(MORE_THAN_AN_INTERVAL);
 

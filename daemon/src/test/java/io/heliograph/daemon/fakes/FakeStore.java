@@ -45,6 +45,7 @@ public final class FakeStore implements StoreAdapter {
     private volatile Owner writer = OWNER;
     private int reads;
     private boolean readLimitExceeded;
+    private boolean rangesTimeOut;
     private boolean unreadable;
     private Runnable duringRead = () -> {};
     private Map<String, String> serviceDrift = new TreeMap<>();
@@ -171,6 +172,9 @@ public final class FakeStore implements StoreAdapter {
         if (closed || unreadable) {
             throw new StoreException("store is down", new IllegalStateException("closed or unreadable"));
         }
+        if (rangesTimeOut && !prefix.isEmpty()) {
+            throw new StoreException("reading: timeout");
+        }
         if (readLimitExceeded) {
             throw new ReadLimitExceededException("store", "the keys below '" + prefix + "'", 1);
         }
@@ -206,6 +210,11 @@ public final class FakeStore implements StoreAdapter {
         sets.putAll(backup);
         manualChanges.clear();
         owner = backup.isEmpty() ? Optional.empty() : owner;
+    }
+
+    /** From now on, reads below a prefix time out. */
+    public synchronized void timeOutRanges() {
+        rangesTimeOut = true;
     }
 
     /** Sets whether reads by prefix exceed the read limit. */

@@ -72,6 +72,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final HookProcesses hooks;
     private final LiveRebuilds rebuilds;
     private final EventLoop loop;
+    private final SharedBarrier barrier;
     private final GroupQuery<Set<String>, Report> reportQuery;
     private final GroupQuery<Query.Fence, String> fenceQuery;
 
@@ -96,6 +97,7 @@ final class LiveEnvironment implements AutoCloseable {
             Topology.Settings settings,
             Function<RegisteredCluster, List<String>> undelivered) {
         this.log = log;
+        this.barrier = new SharedBarrier(() -> log.barrier(BARRIER_TIMEOUT));
         this.state = state;
         this.writes = writes;
         this.settings = settings;
@@ -310,7 +312,7 @@ final class LiveEnvironment implements AutoCloseable {
         long term = leaderTerm();
         return term == 0
                 ? CompletableFuture.completedFuture(false)
-                : log.barrier(BARRIER_TIMEOUT).thenApply(index -> leaderTerm() == term);
+                : barrier.pass().thenApply(passed -> leaderTerm() == term);
     }
 
     private CompletableFuture<Boolean> mayErase(RebuildJob job) {

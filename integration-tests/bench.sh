@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Measures three daemons with one Consul each, and a minimal client that does the same writes in the same run.
 #
-#   integration-tests/bench.sh [--clusters N,M] [--failovers N] [--parts P,…] [--former COMMIT] [--no-build]
+#   integration-tests/bench.sh [--clusters N,M] [--publishes N] [--parts P,…] [--former COMMIT] [--no-build]
 #
 #   --clusters N,M   publish N clusters of five keys, then M; 1000,10000 by default
-#   --failovers N    time N failovers; 200 by default
-#   --parts P,…      "single" failovers, "mass" for 1,000 at once, "detected" for promotions without a hook,
-#                    "monitoring" for the CPU time of probes, "growth" for groups of 100 clusters up to the larger N,
+#   --publishes N    time N single publishes; 200 by default
+#   --parts P,…      "single" publishes, "mass" for 1,000 at once, "detected" for promotions without a hook,
+#                    "monitoring" for the CPU time of probes, "failovers" for 1,000 automatic ones at once, "capacity" for
+#                    false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
 #                    "etcd" and "kubernetes" for these stores; default: the first three
 #   --former COMMIT  also build this commit, run its own benchmark, and print its figures beside the others
 #   --no-build       use the existing distribution and test classes
@@ -20,7 +21,7 @@ root="$(dirname "$here")"
 distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 clusters=1000,10000
-failovers=200
+publishes=200
 parts=single,mass,detected
 former=
 build=yes
@@ -33,12 +34,12 @@ fail() {
 while [ $# -gt 0 ]; do
   case "$1" in
     --clusters) [ $# -ge 2 ] || fail "$1 needs a value"; clusters="$2"; shift ;;
-    --failovers) [ $# -ge 2 ] || fail "$1 needs a value"; failovers="$2"; shift ;;
+    --publishes) [ $# -ge 2 ] || fail "$1 needs a value"; publishes="$2"; shift ;;
     --parts) [ $# -ge 2 ] || fail "$1 needs a value"; parts="$2"; shift ;;
     --former) [ $# -ge 2 ] || fail "$1 needs a value"; former="$2"; shift ;;
     --no-build) build=no ;;
     -h | --help)
-      sed -n '2,15s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,16s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; see --help" ;;
@@ -46,10 +47,10 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ "$clusters" =~ ^[0-9]{1,6},[0-9]{1,6}$ ]] || fail "--clusters must be two numbers separated by a comma, not '$clusters'"
-[[ "$failovers" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--failovers must be a number, not '$failovers'"
+[[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|detected|monitoring|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, detected, monitoring, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, detected, monitoring, failovers, capacity, growth, etcd or kubernetes, not '$parts'"
 [ -z "$former" ] || git -C "$root" cat-file -e "$former^{commit}" 2>/dev/null || fail "--former must be a commit, not '$former'"
 
 # shellcheck source=build-runner.sh
@@ -63,7 +64,7 @@ cd "$here" || exit
 measure() {
   "$distribution/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $distribution"
   "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Dheliograph.home=$distribution" \
-    -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.bench.Bench "${clusters%,*}" "${clusters#*,}" "$failovers" "$parts"
+    -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.bench.Bench "${clusters%,*}" "${clusters#*,}" "$publishes" "$parts"
 }
 
 # Prints the table $1, with the columns of the table $2 appended to the row of the same title. A title that starts with "…" belongs to
@@ -92,12 +93,12 @@ former_bench="$work/integration-tests/bench.sh"
 [ -x "$former_bench" ] || fail "commit $former has no integration-tests/bench.sh"
 measure >"$work/now.md" || exit
 
-# Two parts and two rows have been renamed since f2c92739.
-if grep -q observing "$former_bench" && ! grep -q detected "$former_bench"; then
-  parts="${parts//detected/observed}"
-  parts="${parts//monitoring/observing}"
+# A commit from before the part "failovers" lacks two parts, and calls a publish a failover.
+option=--publishes renamed=
+if ! grep -q -e --publishes "$former_bench"; then
+  option=--failovers renamed='s/failovers/publishes/; s/failover/publish/'
+  parts="$(tr , '\n' <<<"$parts" | grep -vxE 'failovers|capacity' | paste -sd ,)"
 fi
-"$former_bench" --clusters "$clusters" --failovers "$failovers" --parts "$parts" |
-  sed '1s/Heliograph/former build/; s/heliograph failover\(. without TLS\)/heliograph publish\1/; s/leader that observes/leader that monitors/' \
-    >"$work/former.md" || exit
+"$former_bench" --clusters "$clusters" "$option" "$publishes" --parts "$parts" |
+  sed "1s/Heliograph/former build/; $renamed" >"$work/former.md" || exit
 join_tables "$work/now.md" "$work/former.md"

@@ -44,11 +44,11 @@ import org.awaitility.Awaitility;
  */
 public final class Bench implements AutoCloseable {
     private static final List<String> IDS = List.of("dc1", "dc2", "dc3");
-    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final int CLIENTS = 8;
     private static final int MASS = 1_000;
     /** Number of samples for the median of an operation that takes about a second. */
-    private static final int SAMPLES = 9;
+    static final int SAMPLES = 9;
 
     /** Number of rounds in which the nodes and the minimal client publish all clusters. */
     private static final int ROUNDS = 3;
@@ -56,22 +56,19 @@ public final class Bench implements AutoCloseable {
     /** Each status request costs time on the measured node, because the node counts its pending write sets. */
     private static final Duration POLL = Duration.ofMillis(100);
 
-    /** Pause before each failover: failovers are rare, so the machine is usually idle before one. */
+    /** Pause before each publish: changes of master are rare, so the machine is usually idle before one. */
     private static final Duration PAUSE = Duration.ofMillis(50);
 
     /** Time that a group idles before it is measured, and duration of the measurement. */
-    private static final Duration REST = Duration.ofSeconds(30);
-
-    /** How long a failover tool needs to notice a dead master. */
-    private static final Duration PROMOTION = Duration.ofSeconds(2);
+    static final Duration REST = Duration.ofSeconds(30);
 
     private static final int FSYNC_BYTES = 512;
 
     private final Map<String, ConsulServer> consuls = new LinkedHashMap<>();
-    private final HeliographGroup group;
+    final HeliographGroup group;
     private final Report report;
 
-    private Bench(Report report, Map<String, Object> topology) {
+    Bench(Report report, Map<String, Object> topology) {
         this.report = report;
         for (String id : IDS) {
             consuls.put(id, ConsulServer.start(id));
@@ -82,8 +79,9 @@ public final class Bench implements AutoCloseable {
     }
 
     /**
-     * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of failovers, and the parts
-     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code growth}, {@code etcd}, {@code kubernetes}
+     * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of single publishes, and the parts
+     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code failovers}, {@code capacity},
+     *     {@code growth}, {@code etcd}, {@code kubernetes}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -98,8 +96,8 @@ public final class Bench implements AutoCloseable {
         if (parts.contains("mass")) {
             try (Bench bench = new Bench(report, Map.of())) {
                 bench.register(most);
-                bench.measureMassFailover(Math.min(most, MASS));
-                bench.measureFailoverAfterRestart(most);
+                bench.measureMassPublish(Math.min(most, MASS));
+                bench.measurePublishAfterRestart(most);
             }
         }
         if (parts.contains("growth")) {
@@ -111,6 +109,20 @@ public final class Bench implements AutoCloseable {
         }
         if (parts.contains("detected") || parts.contains("monitoring")) {
             measureMonitored(report, Math.min(most, MASS), parts);
+        }
+        if (parts.contains("failovers")) {
+            try (MonitoringBench bench = new MonitoringBench(report, Math.min(most, MASS))) {
+                report.add(
+                        "first `heliograph apply` of " + Math.min(most, MASS) + " clusters with automatic failover",
+                        bench.apply(true));
+                bench.measureFailovers();
+            }
+        }
+        if (parts.contains("capacity")) {
+            try (MonitoringBench bench = new MonitoringBench(report, most)) {
+                bench.apply(false);
+                bench.measureCapacity();
+            }
         }
         if (parts.contains("etcd")) {
             try (RawEtcd one = new RawEtcd();
@@ -132,7 +144,7 @@ public final class Bench implements AutoCloseable {
         report.print(System.out);
     }
 
-    private static void measureSingle(Report report, int[] counts, int failovers) throws Exception {
+    private static void measureSingle(Report report, int[] counts, int publishes) throws Exception {
         try (Bench bench = new Bench(report, Map.of())) {
             bench.measureNewGroup();
             bench.measureCommand(number -> List.of("status"));
@@ -140,25 +152,25 @@ public final class Bench implements AutoCloseable {
             for (int count : counts) {
                 bench.measurePublish(count);
             }
-            bench.measureFailovers("one failover visible in all three", failovers, PAUSE);
-            bench.measureFailovers("failovers without a pause, visible in all three", failovers, Duration.ZERO);
+            bench.measurePublishes("one publish visible in all three", publishes, PAUSE);
+            bench.measurePublishes("publishes without a pause, visible in all three", publishes, Duration.ZERO);
             for (int callers : new int[] {1, 8, 32}) {
-                bench.measureCallers(callers, Math.max(1, 4 * failovers / callers));
+                bench.measureCallers(callers, Math.max(1, 4 * publishes / callers));
             }
             bench.measureCatchUp(counts[counts.length - 1]);
             bench.measureRestart(counts[counts.length - 1]);
         }
     }
 
-    private HeliographNode leader() {
+    HeliographNode leader() {
         return group.awaitLeader();
     }
 
-    private static double seconds(long fromNanos) {
+    static double seconds(long fromNanos) {
         return (System.nanoTime() - fromNanos) / 1e9;
     }
 
-    private static void progress(String text) {
+    static void progress(String text) {
         System.err.println("bench: " + text);
     }
 
@@ -227,10 +239,10 @@ public final class Bench implements AutoCloseable {
         report.add("CPU of an idle leader", String.format("%.1f %%", 100.0 * used.toNanos() / REST.toNanos()));
         report.add("resident memory of an idle leader", residentMegabytes(leader()) + " MB");
         report.add("… without files, which the system can drop", megabytes(processOf(leader()), "RssAnon") + " MB");
-        double ours = failovers(1, PAUSE, response -> {})[0];
+        double ours = publishes(1, PAUSE, response -> {})[0];
         progress("resting for " + REST.toSeconds() + " s");
         report.add(
-                "the first failover after the start, compared with that client",
+                "the first publish after the start, compared with that client",
                 ours,
                 rawInAll(1, REST, Writes.KEYS)[0]);
     }
@@ -254,7 +266,7 @@ public final class Bench implements AutoCloseable {
     /**
      * @param responses gets the seconds until each response, which comes after the commit
      */
-    private double[] failovers(int count, Duration pause, DoubleConsumer responses) throws Exception {
+    private double[] publishes(int count, Duration pause, DoubleConsumer responses) throws Exception {
         HeliographNode leader = leader();
         return secondsUntilVisible("mysql/master/c0", count, pause, master -> {
             long started = System.nanoTime();
@@ -338,7 +350,7 @@ public final class Bench implements AutoCloseable {
     }
 
     /** Seconds to write the same clusters to the three Consuls in parallel, without Heliograph. */
-    private double rawPublish(int count, Writes writes) {
+    double rawPublish(int count, Writes writes) {
         List<RawConsul> all = rawClients(writes);
         long started = System.nanoTime();
         inParallel(all.stream()
@@ -351,13 +363,13 @@ public final class Bench implements AutoCloseable {
     }
 
     /**
-     * @param pause pause before each failover
+     * @param pause pause before each publish
      */
-    private void measureFailovers(String title, int count, Duration pause) throws Exception {
-        progress("timing " + count + " failovers with pauses of " + pause.toMillis() + " ms");
+    private void measurePublishes(String title, int count, Duration pause) throws Exception {
+        progress("timing " + count + " publishes with pauses of " + pause.toMillis() + " ms");
         Duration before = cpuOfNodes();
         DoubleStream.Builder responses = DoubleStream.builder();
-        double[] ours = failovers(count, pause, responses);
+        double[] ours = publishes(count, pause, responses);
         Duration used = cpuOfNodes().minus(before);
         progress("timing the raw limit");
         Path file = Files.createTempFile("fsync", ".bin");
@@ -386,7 +398,7 @@ public final class Bench implements AutoCloseable {
         report.add("… CPU time of the three nodes for each", Report.format(used.toNanos() / 1e9 / count));
     }
 
-    private Duration cpuOfNodes() {
+    Duration cpuOfNodes() {
         return group.nodes().stream().map(Bench::cpuOf).reduce(Duration.ZERO, Duration::plus);
     }
 
@@ -408,13 +420,13 @@ public final class Bench implements AutoCloseable {
         return seconds;
     }
 
-    private List<HeadWatch> watch(String head) {
+    List<HeadWatch> watch(String head) {
         return consuls.values().stream()
                 .map(consul -> new HeadWatch(consul, head))
                 .toList();
     }
 
-    private static long seenByAll(List<HeadWatch> watches, String master) throws Exception {
+    static long seenByAll(List<HeadWatch> watches, String master) throws Exception {
         long seen = Long.MIN_VALUE;
         for (HeadWatch watch : watches) {
             seen = Math.max(seen, watch.awaitNanos(master));
@@ -438,7 +450,7 @@ public final class Bench implements AutoCloseable {
 
     /** Each caller changes the master of its own cluster, and waits until all three Consuls have it before the next change. */
     private void measureCallers(int callers, int count) {
-        progress(callers + " callers, " + count + " failovers each");
+        progress(callers + " callers, " + count + " publishes each");
         HeliographNode leader = leader();
         double ours = secondsPerCall(callers, count, (caller, master) -> leader.put(
                         "/v1/clusters/c" + caller + "/master?wait=all", Map.of("master", master))
@@ -453,7 +465,7 @@ public final class Bench implements AutoCloseable {
                             return null;
                         })
                         .toList()));
-        report.add("time per failover with " + callers + " callers, compared with that client", ours, raw);
+        report.add("time per publish with " + callers + " callers, compared with that client", ours, raw);
     }
 
     private static double secondsPerCall(int callers, int count, BiConsumer<Integer, String> call) {
@@ -513,8 +525,8 @@ public final class Bench implements AutoCloseable {
     }
 
     /** Hooks call all three nodes at the same moment, each on a connection of its own, and repeat a call that is refused. */
-    private void measureMassFailover(int count) throws Exception {
-        progress(count + " failovers at once");
+    private void measureMassPublish(int count) throws Exception {
+        progress(count + " publishes at once");
         List<URI> nodes = group.nodes().stream().map(HeliographNode::httpUri).toList();
         String master = "127.0.0.1:4444";
         int refused = 0;
@@ -539,13 +551,13 @@ public final class Bench implements AutoCloseable {
         double accepted = seconds(started);
         double visible = secondsUntil(started, count, entry -> entry.value().equals(master));
         report.add(
-                count + " failovers at once, until the last is accepted",
+                count + " publishes at once, until the last is accepted",
                 String.format("%.2f s, %d calls refused", accepted, refused));
         report.add("… until all are in all three Consuls", visible, rawPublish(count, Writes.KEYS));
     }
 
     /** Seconds from a time until {@code count} keys are new in each Consul. */
-    private double secondsUntil(long started, int count, Predicate<ConsulServer.Stored> isNew) throws Exception {
+    double secondsUntil(long started, int count, Predicate<ConsulServer.Stored> isNew) throws Exception {
         Predicate<ConsulServer> isComplete = consul ->
                 consul.entries("mysql/master/").values().stream().filter(isNew).count() == count;
         return (LastWrite.awaitNanos(consuls.values(), isComplete, TIMEOUT) - started) / 1e9;
@@ -601,8 +613,8 @@ public final class Bench implements AutoCloseable {
         return socket;
     }
 
-    private void measureFailoverAfterRestart(int count) throws Exception {
-        progress("a failover after a restart with " + count + " clusters");
+    private void measurePublishAfterRestart(int count) throws Exception {
+        progress("a publish after a restart with " + count + " clusters");
         HeliographNode node = group.others(leader()).get(0);
         try (HeadWatch own = new HeadWatch(consuls.get(node.id()), "mysql/master/c0");
                 HeadWatch other = new HeadWatch(consuls.get(leader().id()), "mysql/master/c0")) {
@@ -619,7 +631,7 @@ public final class Bench implements AutoCloseable {
             leader().put("/v1/clusters/c0/master", Map.of("master", "127.0.0.1:5555"))
                     .orThrow();
             report.add(
-                    "a failover right after a restart with " + count + " clusters, in that data centre",
+                    "a publish right after a restart with " + count + " clusters, in that data centre",
                     (own.awaitNanos("127.0.0.1:5555") - started) / 1e9,
                     (other.awaitNanos("127.0.0.1:5555") - started) / 1e9);
             awaitDelivered(List.of(node));
@@ -629,72 +641,18 @@ public final class Bench implements AutoCloseable {
 
     /** Monitored clusters whose masters all die at the same moment. No tool calls Heliograph. */
     private static void measureMonitored(Report report, int count, List<String> parts) throws Exception {
-        progress("monitoring " + count + " clusters");
-        Path password = Files.writeString(Files.createTempFile("password", ""), "any");
-        Bench bench = new Bench(report, Map.of("mysql", Map.of("user", "any", "password-file", password.toString())));
-        try (bench;
-                FakeDatabases databases = new FakeDatabases(count)) {
-            HeliographNode leader = bench.leader();
-            bench.group.awaitNewestFormats();
-            inParallel(IntStream.range(0, CLIENTS)
-                    .<Callable<Void>>mapToObj(client -> () -> {
-                        for (int i = client; i < count; i += CLIENTS) {
-                            String master = FakeDatabases.address(i, 1);
-                            List<String> servers =
-                                    List.of(master, FakeDatabases.address(i, 2), FakeDatabases.address(i, 3));
-                            leader.put("/v1/clusters/o" + i, Map.of("master", master, "servers", servers))
-                                    .orThrow();
-                        }
-                        return null;
-                    })
-                    .toList());
+        try (MonitoringBench bench = new MonitoringBench(report, count)) {
+            report.add("first `heliograph apply` of " + count + " monitored clusters", bench.apply(false));
             if (parts.contains("monitoring")) {
-                bench.measureMonitoringCpu(databases, count);
+                bench.measureCpu();
             }
             if (parts.contains("detected")) {
-                Thread.sleep(REST.toMillis());
-                bench.measurePromotions(databases, count);
+                bench.measurePromotions();
             }
-        } finally {
-            Files.delete(password);
         }
     }
 
-    private void measureMonitoringCpu(FakeDatabases databases, int count) throws Exception {
-        progress("resting for " + 4 * REST.toSeconds() + " s");
-        Thread.sleep(3 * REST.toMillis());
-        measureRest(report, leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
-        IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, false));
-        progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
-        Thread.sleep(5 * REST.toMillis());
-        measureRest(report, leader(), "… while a replica of each has been stopped for minutes");
-        IntStream.range(0, count).forEach(cluster -> databases.replicate(cluster, true));
-    }
-
-    private void measurePromotions(FakeDatabases databases, int count) throws Exception {
-        progress("monitored masters die, one at a time, then all");
-        double[] single = new double[Math.min(SAMPLES, count)];
-        for (int i = 0; i < single.length; i++) {
-            List<HeadWatch> watches = watch("mysql/master/o" + i);
-            databases.stopMaster(i);
-            // at different moments between two probes
-            Thread.sleep(PROMOTION.toMillis() + 23L * i);
-            long started = System.nanoTime();
-            databases.promote(i);
-            single[i] = (seenByAll(watches, FakeDatabases.address(i, 2)) - started) / 1e9;
-            watches.forEach(HeadWatch::close);
-        }
-        report.add(
-                "a promotion without a hook, until it is in all three Consuls, median", Report.format(median(single)));
-        IntStream.range(single.length, count).forEach(databases::stopMaster);
-        Thread.sleep(PROMOTION.toMillis());
-        long started = System.nanoTime();
-        IntStream.range(single.length, count).forEach(databases::promote);
-        double all = secondsUntil(started, count, entry -> entry.value().matches("127\\.12\\..*:.*"));
-        report.add("… " + (count - single.length) + " at once", all, rawPublish(count, Writes.KEYS));
-    }
-
-    private static void measureRest(Report report, HeliographNode leader, String what) throws Exception {
+    static void measureRest(Report report, HeliographNode leader, String what) throws Exception {
         ProcessHandle process = processOf(leader);
         Duration before = process.info().totalCpuDuration().orElseThrow();
         Thread.sleep(REST.toMillis());

@@ -41,7 +41,7 @@ final class StoreBench {
         changes = stores.stream().map(unused -> new Semaphore(0)).toList();
     }
 
-    void measure(Report report, String kind, int clusters, int failovers) throws InterruptedException {
+    void measure(Report report, String kind, int clusters, int publishes) throws InterruptedException {
         GroupBuilder builder = HeliographGroup.builder();
         for (int i = 0; i < stores.size(); i++) {
             builder.storeFor(IDS.get(i), stores.get(i).configuration());
@@ -59,12 +59,7 @@ final class StoreBench {
                     ROUNDS,
                     clusters,
                     () -> leader.post("/v1/submit", Map.of()).orThrow());
-            compare(
-                    report,
-                    kind + ": one failover visible in all three, median",
-                    failovers,
-                    1,
-                    () -> publish.accept(0));
+            compare(report, kind + ": one publish visible in all three, median", publishes, 1, () -> publish.accept(0));
         }
     }
 

@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * The unpacked distribution: the directory in the system property {@code heliograph.home}, or else the one that the
@@ -54,13 +56,26 @@ public final class Distribution {
         return run(command, environment);
     }
 
+    /** As {@link #cli(List)}, for a command that may take longer than a minute. */
+    public static CliResult cli(List<String> arguments, Duration timeout) {
+        return run(
+                Stream.concat(Stream.of(script().toString()), arguments.stream())
+                        .toList(),
+                Map.of(),
+                timeout.toSeconds());
+    }
+
     /** Runs any program to its end, with a clean environment and these variables. */
     public static CliResult run(List<String> command, Map<String, String> environment) {
+        return run(command, environment, CLI_TIMEOUT_SECONDS);
+    }
+
+    private static CliResult run(List<String> command, Map<String, String> environment, long timeoutSeconds) {
         try {
             Path stdout = Files.createTempFile("heliograph-cli", ".out");
             Path stderr = Files.createTempFile("heliograph-cli", ".err");
             try {
-                int exitCode = run(command, environment, stdout, stderr);
+                int exitCode = run(command, environment, timeoutSeconds, stdout, stderr);
                 return new CliResult(exitCode, Commands.text(stdout), Commands.text(stderr));
             } finally {
                 Files.deleteIfExists(stdout);
@@ -74,7 +89,8 @@ public final class Distribution {
         }
     }
 
-    private static int run(List<String> command, Map<String, String> environment, Path stdout, Path stderr)
+    private static int run(
+            List<String> command, Map<String, String> environment, long timeoutSeconds, Path stdout, Path stderr)
             throws IOException, InterruptedException {
         ProcessBuilder builder = new ProcessBuilder(command);
         Commands.cleanEnvironment(builder);
@@ -84,10 +100,10 @@ public final class Distribution {
                 .redirectError(stderr.toFile())
                 .start();
         ChildProcesses.killAtExit(process.toHandle());
-        if (!process.waitFor(CLI_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(timeoutSeconds, TimeUnit.SECONDS)) {
             process.descendants().forEach(ProcessHandle::destroyForcibly);
             process.destroyForcibly();
-            throw new AssertionError(command + " timed out after " + CLI_TIMEOUT_SECONDS + " s; it wrote:\n"
+            throw new AssertionError(command + " timed out after " + timeoutSeconds + " s; it wrote:\n"
                     + Commands.text(stdout) + Commands.text(stderr));
         }
         return process.exitValue();

@@ -1,0 +1,183 @@
+package io.heliograph.it.bench;
+
+import static io.heliograph.it.bench.Bench.REST;
+import static io.heliograph.it.bench.Bench.progress;
+import static io.heliograph.it.bench.Bench.seconds;
+
+import io.heliograph.it.bench.FakeServerHost.Order;
+import io.heliograph.it.bench.RawConsul.Writes;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.HeliographNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+
+/** Measures three nodes that monitor clusters of {@link FakeDatabases}, named {@code o0}, {@code o1} and so on. */
+final class MonitoringBench implements AutoCloseable {
+
+    /** How long a failover tool needs to notice a dead master. */
+    private static final Duration PROMOTION = Duration.ofSeconds(2);
+
+    private static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)");
+
+    private final Report report;
+    private final int count;
+    private final Path password = Files.writeString(Files.createTempFile("password", ""), "any");
+    private final FakeDatabases databases;
+    private final Bench bench;
+
+    MonitoringBench(Report report, int count) throws IOException {
+        this.report = report;
+        this.count = count;
+        this.databases = new FakeDatabases(count);
+        Map<String, Object> login = Map.of("user", "any", "password-file", password.toString());
+        this.bench = new Bench(report, Map.of("mysql", login, "replication", login));
+        bench.group.awaitNewestFormats();
+    }
+
+    /**
+     * Registers the clusters with {@code heliograph apply}.
+     *
+     * @return its duration, for the report
+     */
+    String apply(boolean isAutomatic) throws IOException {
+        progress("applying " + count + " clusters");
+        String clusters = IntStream.range(0, count)
+                .mapToObj(i -> "  o%d: { servers: ['%s', '%s', '%s'], auto-failover: %s }\n"
+                        .formatted(
+                                i,
+                                FakeDatabases.address(i, 1),
+                                FakeDatabases.address(i, 2),
+                                FakeDatabases.address(i, 3),
+                                isAutomatic))
+                .collect(Collectors.joining());
+        Path file = Files.writeString(Files.createTempFile("clusters", ".yaml"), "clusters:\n" + clusters);
+        long started = System.nanoTime();
+        CliResult result = Distribution.cli(
+                List.of(
+                        "apply",
+                        "--file=" + file,
+                        "--endpoint=" + bench.leader().httpUri()),
+                Bench.TIMEOUT);
+        double seconds = seconds(started);
+        Files.delete(file);
+        if (result.exitCode() != 0) {
+            throw new IllegalStateException("apply has failed: " + result.stderr());
+        }
+        return Report.format(seconds);
+    }
+
+    void measureCpu() throws Exception {
+        progress("resting for " + 4 * REST.toSeconds() + " s");
+        Thread.sleep(3 * REST.toMillis());
+        Bench.measureRest(
+                report, bench.leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
+        databases.order(Order.STOP_REPLICATION, 0, count);
+        progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
+        Thread.sleep(5 * REST.toMillis());
+        Bench.measureRest(report, bench.leader(), "… while a replica of each has been stopped for minutes");
+        databases.order(Order.START_REPLICATION, 0, count);
+    }
+
+    /** All servers are healthy, so that every condition is false. */
+    void measureCapacity() throws Exception {
+        progress("resting for " + 4 * REST.toSeconds() + " s");
+        Thread.sleep(3 * REST.toMillis());
+        Bench.measureRest(
+                report, bench.leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
+        List<String> logs =
+                bench.group.nodes().stream().map(HeliographNode::log).toList();
+        long clusters = logs.stream()
+                .flatMap(log -> CONDITION.matcher(log).results())
+                .map(found -> found.group(1))
+                .distinct()
+                .count();
+        report.add("… clusters for which any node has shown a condition", Long.toString(clusters));
+        report.add(
+                "… nodes that have reported an overload",
+                Long.toString(logs.stream()
+                        .filter(log -> log.contains("Probes are late"))
+                        .count()));
+    }
+
+    /** Another tool promotes a replica, and the nodes detect that. */
+    void measurePromotions() throws Exception {
+        Thread.sleep(REST.toMillis());
+        progress("monitored masters die, one at a time, then all");
+        double[] single = new double[Math.min(Bench.SAMPLES, count)];
+        for (int i = 0; i < single.length; i++) {
+            List<HeadWatch> watches = bench.watch("mysql/master/o" + i);
+            databases.order(Order.STOP_MASTER, i, i + 1);
+            // at different moments between two probes
+            Thread.sleep(PROMOTION.toMillis() + 23L * i);
+            long started = System.nanoTime();
+            databases.order(Order.PROMOTE, i, i + 1);
+            single[i] = (Bench.seenByAll(watches, FakeDatabases.address(i, 2)) - started) / 1e9;
+            watches.forEach(HeadWatch::close);
+        }
+        report.add(
+                "a promotion without a hook, until it is in all three Consuls, median",
+                Report.format(Report.percentile(single, 0.5)));
+        progress("all other masters die");
+        databases.order(Order.STOP_MASTER, single.length, count);
+        Thread.sleep(PROMOTION.toMillis());
+        long started = System.nanoTime();
+        databases.order(Order.PROMOTE, single.length, count);
+        double all = secondsUntilPublished(started);
+        report.add("… " + (count - single.length) + " at once", all, bench.rawPublish(count, Writes.KEYS));
+    }
+
+    /** All masters die, and the nodes replace them. The clusters must have automatic failover. */
+    void measureFailovers() throws Exception {
+        HeliographNode leader = bench.leader();
+        for (int i = 0; i < count; i++) {
+            String cluster = "/v1/clusters/o" + i;
+            Awaitility.await(cluster + " is protected")
+                    .atMost(Bench.TIMEOUT)
+                    .pollDelay(Duration.ZERO)
+                    .until(() ->
+                            leader.get(cluster).body().findPath("protected").asBoolean());
+        }
+        Thread.sleep(REST.multipliedBy(2).toMillis());
+        progress("all masters die");
+        Duration nodes = bench.cpuOfNodes();
+        Duration fakes = databases.cpuTime();
+        long started = System.nanoTime();
+        databases.order(Order.STOP_MASTER, 0, count);
+        long[] accepting = Awaitility.await("all clusters accept writes")
+                .atMost(Bench.TIMEOUT)
+                .pollInterval(Duration.ofMillis(500))
+                .until(databases::acceptingNanos, nanos -> nanos.length == count);
+        nodes = bench.cpuOfNodes().minus(nodes);
+        fakes = databases.cpuTime().minus(fakes);
+        report.add(
+                count + " automatic failovers at once, until the first cluster accepts writes",
+                Report.format((accepting[0] - started) / 1e9));
+        report.add("… the median", Report.format((accepting[count / 2] - started) / 1e9));
+        report.add("… the last", Report.format((accepting[count - 1] - started) / 1e9));
+        report.add("… CPU time of the three nodes until then", Report.format(nodes.toNanos() / 1e9));
+        report.add("… CPU time of the fake servers", Report.format(fakes.toNanos() / 1e9));
+        report.add("… until all three Consuls name all new masters", Report.format(secondsUntilPublished(started)));
+    }
+
+    private double secondsUntilPublished(long started) throws Exception {
+        return bench.secondsUntil(started, count, entry -> entry.value().matches("127\\.1[23]\\..*:.*"));
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (databases) {
+            bench.close();
+        } finally {
+            Files.delete(password);
+        }
+    }
+}

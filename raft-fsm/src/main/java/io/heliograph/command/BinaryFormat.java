@@ -191,6 +191,7 @@ public final class BinaryFormat {
         out.writeBoolean(policy.isSelfFencing());
         writeHostPorts(out, policy.noPromote());
         out.writeLong(policy.timing().delayMillis());
+        out.writeLong(policy.timing().stallTimeoutMillis());
         out.writeLong(policy.timing().cooldownMillis());
         out.writeBoolean(policy.isAutoRebuild());
     }
@@ -203,7 +204,7 @@ public final class BinaryFormat {
                 in.readLong(),
                 in.readBoolean(),
                 readHostPorts(in),
-                new FailoverPolicy.Timing(in.readLong(), in.readLong()),
+                new FailoverPolicy.Timing(in.readLong(), in.readLong(), in.readLong()),
                 in.readBoolean());
     }
 

@@ -116,8 +116,12 @@ public sealed interface Command {
         }
     }
 
-    /** Registers a cluster. If the alias is registered already, nothing changes, whatever its master is. */
-    record AddCluster(SetMaster command) implements Command {}
+    /**
+     * Registers a cluster with its settings. If the alias is registered already, nothing changes, whatever its master and its settings are.
+     *
+     * @param settings null for an unmonitored cluster
+     */
+    record AddCluster(SetMaster command, @Nullable ClusterSettings settings) implements Command {}
 
     /** Declares an alias that waits for its first master, so that {@link SetMaster} accepts it. Changes nothing for a registered cluster. */
     record DeclareCluster(String alias) implements Command {

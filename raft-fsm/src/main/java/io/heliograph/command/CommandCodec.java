@@ -67,7 +67,10 @@ public final class CommandCodec {
             case BARRIER -> {}
             case SET_MASTER -> writeSetMaster(out, (SetMaster) command);
             case RAISE_LEVEL -> out.writeInt(((RaiseLevel) command).atLeast());
-            case ADD_CLUSTER -> writeSetMaster(out, ((AddCluster) command).command());
+            case ADD_CLUSTER -> {
+                writeSetMaster(out, ((AddCluster) command).command());
+                BinaryFormat.writeSettings(out, ((AddCluster) command).settings());
+            }
             case CONFIGURE_CLUSTER -> {
                 BinaryFormat.writeString(out, ((ConfigureCluster) command).alias());
                 BinaryFormat.writeHostPort(out, ((ConfigureCluster) command).master());
@@ -235,7 +238,7 @@ public final class CommandCodec {
             case BARRIER -> new Barrier();
             case SET_MASTER -> readSetMaster(in);
             case RAISE_LEVEL -> new RaiseLevel(in.readInt());
-            case ADD_CLUSTER -> new AddCluster(readSetMaster(in));
+            case ADD_CLUSTER -> new AddCluster(readSetMaster(in), BinaryFormat.readSettings(in));
             case CONFIGURE_CLUSTER -> new ConfigureCluster(
                     BinaryFormat.readString(in),
                     BinaryFormat.readHostPort(in),

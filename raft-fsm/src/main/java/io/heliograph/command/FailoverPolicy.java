@@ -47,10 +47,16 @@ public record FailoverPolicy(
      * When an automatic failover may begin.
      *
      * @param delayMillis a majority of the nodes, and the replicas, must have lost the master for this long
+     * @param stallTimeoutMillis as configured; see {@link #effectiveStallTimeoutMillis}
      * @param cooldownMillis an automatic failover blocks the next one for this long, to prevent flapping; may be 0
      */
-    public record Timing(long delayMillis, long cooldownMillis) {
-        public static final Timing DEFAULT = new Timing(1_400, 3_600_000);
+    public record Timing(long delayMillis, long stallTimeoutMillis, long cooldownMillis) {
+        public static final Timing DEFAULT = new Timing(1_400, 3_000, 3_600_000);
+
+        /** How long a master may be silent, without closing its connections, before it is replaced. Never less than the delay. */
+        public long effectiveStallTimeoutMillis() {
+            return Math.max(delayMillis, stallTimeoutMillis);
+        }
     }
 
     public FailoverPolicy {

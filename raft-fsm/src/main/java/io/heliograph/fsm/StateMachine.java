@@ -188,7 +188,7 @@ public final class StateMachine {
         return switch (command.type()) {
             case BARRIER -> withoutKeys(false);
             case SET_MASTER -> setMaster(now, index, (SetMaster) command, by);
-            case ADD_CLUSTER -> addCluster(now, index, ((AddCluster) command).command());
+            case ADD_CLUSTER -> addCluster(now, index, (AddCluster) command);
             case DECLARE_CLUSTER -> withoutKeys(now.clusters().declare(((DeclareCluster) command).alias()));
             case CONFIGURE_CLUSTER -> configure(now, index, (ConfigureCluster) command);
             case SET_KNOWN -> setKnown(now, (SetKnown) command);
@@ -335,11 +335,18 @@ public final class StateMachine {
                 now.desired().get(cluster.head()).map(WriteSet::entries).orElse(List.of()));
     }
 
-    private CommandResult addCluster(ReplicatedState now, long index, SetMaster command) {
-        Optional<RegisteredCluster> known = now.clusters().get(command.alias());
-        return known.isPresent()
-                ? unchanged(now, known.get())
-                : publishNewMaster(now, index, command, known, null, MasterChange.Kind.PUBLISHED, "");
+    private CommandResult addCluster(ReplicatedState now, long index, AddCluster command) {
+        SetMaster set = command.command();
+        Optional<RegisteredCluster> known = now.clusters().get(set.alias());
+        if (known.isPresent()) {
+            return unchanged(now, known.get());
+        }
+        Done published = publishNewMaster(now, index, set, known, null, MasterChange.Kind.PUBLISHED, "");
+        ClusterSettings settings = command.settings();
+        if (settings != null) {
+            now.clusters().put(configured(now.clusters().get(set.alias()).orElseThrow(), settings));
+        }
+        return published;
     }
 
     private CommandResult configure(ReplicatedState now, long index, ConfigureCluster command) {
@@ -365,16 +372,18 @@ public final class StateMachine {
                 return outOfService(cluster, server);
             }
         }
-        RegisteredCluster configured = next == null
-                ? cluster.withMonitoring(null)
-                : cluster.withMonitoring(monitoring(cluster, next))
-                        .withPolicy(next.policy())
-                        .withRoles(roles(cluster, next));
+        RegisteredCluster configured = next == null ? cluster.withMonitoring(null) : configured(cluster, next);
         now.clusters().put(configured);
         // without monitoring, nothing else would refill blank keys
         return next == null && now.isBlank(configured)
                 ? restore(now, index, configured)
                 : new Done(cluster.revision(), true, List.of());
+    }
+
+    private static RegisteredCluster configured(RegisteredCluster cluster, ClusterSettings settings) {
+        return cluster.withMonitoring(monitoring(cluster, settings))
+                .withPolicy(settings.policy())
+                .withRoles(roles(cluster, settings));
     }
 
     /** Applies the settings, and keeps the eligibility and identity of the servers that stay. */

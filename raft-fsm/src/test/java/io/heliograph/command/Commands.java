@@ -121,7 +121,8 @@ final class Commands {
         List<HostPort> servers = List.of(IPV4.address(), IPV6.address());
         examples.put(
                 "command-add-cluster",
-                new AddCluster(new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0)));
+                new AddCluster(
+                        new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0), null));
         examples.put(
                 "command-configure-cluster",
                 new ConfigureCluster(
@@ -217,7 +218,7 @@ final class Commands {
                         number,
                         number % 3 == 0,
                         servers,
-                        new FailoverPolicy.Timing(number + 1, number + 2),
+                        new FailoverPolicy.Timing(number + 1, number + 3, number + 2),
                         true),
                 new Placement(dataCentres, servers, true));
     }
@@ -370,7 +371,7 @@ final class Commands {
                 .injectNull(0.2);
         return Map.of(
                 AddCluster.class,
-                setMasters().map(AddCluster::new),
+                Combinators.combine(setMasters(), settings).as(AddCluster::new),
                 ConfigureCluster.class,
                 Combinators.combine(names(), addresses(), settings, settings).as(ConfigureCluster::new),
                 SetKnown.class,

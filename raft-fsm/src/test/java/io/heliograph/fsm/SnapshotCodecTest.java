@@ -73,7 +73,7 @@ class SnapshotCodecTest {
                 5_000,
                 true,
                 List.of(from),
-                new FailoverPolicy.Timing(30_000, 600_000),
+                new FailoverPolicy.Timing(30_000, 45_000, 600_000),
                 true);
         Placement placement = new Placement(Map.of(replica, "dc2", from, "dc1"), List.of(replica), true);
         m.done(m.configure(

@@ -18,7 +18,8 @@ class StateMachineConfigurationTest {
     private static final HostPort DB2 = HostPort.parse("db2:3306");
     private static final ClusterSettings SETTINGS = new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2))
             .withPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
-    private static final Command ADD = new Command.AddCluster(Machine.setMaster("orders", "db1:3306", null, true));
+    private static final Command ADD =
+            new Command.AddCluster(Machine.setMaster("orders", "db1:3306", null, true), null);
 
     private final Machine m = new Machine();
 
@@ -38,6 +39,16 @@ class StateMachineConfigurationTest {
                 .orElseThrow()
                 .revision()
                 .value();
+    }
+
+    @Test
+    void when_a_cluster_is_added_with_settings_then_only_a_new_one_gets_them() {
+        m.done(new Command.AddCluster(Machine.setMaster("orders", "db1:3306", null, true), SETTINGS));
+        m.done(new Command.AddCluster(
+                Machine.setMaster("orders", "db1:3306", null, true), SETTINGS.withPolicy(FailoverPolicy.NONE)));
+
+        assertThat(m.machine.state().clusters().get("orders").orElseThrow().settings())
+                .contains(SETTINGS);
     }
 
     @Test

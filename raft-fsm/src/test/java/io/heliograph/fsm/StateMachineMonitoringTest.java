@@ -56,7 +56,7 @@ class StateMachineMonitoringTest {
         m.done(new Command.BlankMaster("orders", revision(), 5));
         RegisteredCluster before = cluster();
         for (String master : List.of("db1:3306", "db2:3306")) {
-            assertThat(m.done(new Command.AddCluster(Machine.setMaster("orders", master, null, true)))
+            assertThat(m.done(new Command.AddCluster(Machine.setMaster("orders", master, null, true), null))
                             .changed())
                     .isFalse();
         }

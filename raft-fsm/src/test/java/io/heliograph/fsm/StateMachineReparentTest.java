@@ -548,8 +548,8 @@ class StateMachineReparentTest {
     }
 
     private void setCooldown(long millis) {
-        FailoverPolicy policy =
-                FailoverPolicy.asynchronous(5_000, List.of()).withTiming(new FailoverPolicy.Timing(1_400, millis));
+        FailoverPolicy policy = FailoverPolicy.asynchronous(5_000, List.of())
+                .withTiming(new FailoverPolicy.Timing(1_400, 3_000, millis));
         m.done(m.configure("orders", cluster().settings().orElseThrow().withPolicy(policy)));
     }
 

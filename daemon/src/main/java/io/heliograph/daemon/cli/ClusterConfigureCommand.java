@@ -101,6 +101,14 @@ final class ClusterConfigureCommand extends WriteCommand {
     String failoverDelay;
 
     @Option(
+            names = "--stall-timeout",
+            paramLabel = "TIME|default",
+            description =
+                    "How long a master that hangs or is cut off may be silent, up to 10m; default and minimum: 3s. A longer failover delay takes its place.")
+    @Nullable
+    String stallTimeout;
+
+    @Option(
             names = "--cooldown",
             paramLabel = "TIME|default",
             description = "How long an automatic failover blocks the next one, 0s to 30d; default: 1h.")
@@ -151,6 +159,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("selfFencing", selfFencing)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
                 .put("failoverDelay", failoverDelay)
+                .put("stallTimeout", stallTimeout)
                 .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)
                 .replacement("noPromote", noPromote)
                 .replacement("prefer", prefer)

@@ -51,6 +51,7 @@ final class ClusterText {
             lines.add("automatic rebuild: on");
         }
         addTime(lines, "failover delay: ", monitoring.path("failoverDelay"), Timing.DEFAULT.delayMillis());
+        addTime(lines, "stall timeout: ", monitoring.path("stallTimeout"), Timing.DEFAULT.stallTimeoutMillis());
         addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
         addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));
         addList(lines, "waiting to rejoin: ", monitoring.path("rejoining"));

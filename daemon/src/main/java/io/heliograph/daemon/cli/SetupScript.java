@@ -50,7 +50,7 @@ final class SetupScript {
     private static final String REPLICATION_PRIVILEGES = "replication slave|backup_admin";
 
     private static final String MONITOR_PRIVILEGES =
-            "process|replication client|slave monitor|select on performance_schema\\.replication_group_members";
+            "process|replication client|slave monitor|select on performance_schema\\.replication_(group_members|connection_(configuration|status))";
 
     private static final String ADMIN_PRIVILEGES = String.join(
             "|",

@@ -229,6 +229,18 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** What a probe needs for {@link #showReplicaStatus}. */
     public abstract String probePrivilege();
 
+    /**
+     * Selects the {@link ServerStatus#HEARTBEAT_PERIOD} and the {@link ServerStatus#HEARTBEATS} of the default channel, in columns of these names. Empty if
+     * {@link #showReplicaStatus} has them.
+     */
+    public abstract Optional<String> heartbeatQuery();
+
+    /** What the {@link #heartbeatQuery} needs. */
+    public abstract List<String> heartbeatPrivileges();
+
+    /** The statement after which a semi-sync receiver waits less long for a silent source when it is stopped; empty if none helps. */
+    public abstract Optional<String> shortenReceiverStop();
+
     /** The privileges to set {@code max_connections} and {@code init_connect}, and to skip the latter. The admin user needs them anyway. */
     public abstract List<String> connectionLimitPrivileges();
 

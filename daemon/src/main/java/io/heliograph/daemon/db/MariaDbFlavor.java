@@ -206,6 +206,22 @@ final class MariaDbFlavor extends Flavor {
         return "slave monitor";
     }
 
+    @Override
+    public Optional<String> heartbeatQuery() {
+        return Optional.empty();
+    }
+
+    @Override
+    public List<String> heartbeatPrivileges() {
+        return List.of();
+    }
+
+    /** A stopping receiver connects to its source once more, to kill its dump thread. */
+    @Override
+    public Optional<String> shortenReceiverStop() {
+        return Optional.of("set global rpl_semi_sync_slave_kill_conn_timeout = 1");
+    }
+
     /** There is no counter for {@code SET PASSWORD}. */
     @Override
     public List<String> accountsVersionQueries() {

@@ -208,6 +208,27 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public Optional<String> heartbeatQuery() {
+        return Optional.of(
+                """
+                select heartbeat_interval as heartbeat_period, count_received_heartbeats as heartbeats
+                from performance_schema.replication_connection_configuration
+                join performance_schema.replication_connection_status using (channel_name) where channel_name = ''""");
+    }
+
+    @Override
+    public List<String> heartbeatPrivileges() {
+        return List.of(
+                "select on performance_schema.replication_connection_configuration",
+                "select on performance_schema.replication_connection_status");
+    }
+
+    @Override
+    public Optional<String> shortenReceiverStop() {
+        return Optional.empty();
+    }
+
+    @Override
     public List<String> accountsVersionQueries() {
         return List.of(ACCOUNT_STATEMENTS);
     }

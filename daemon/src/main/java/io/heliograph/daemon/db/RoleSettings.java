@@ -52,11 +52,10 @@ public final class RoleSettings {
         return assignments;
     }
 
-    /** The options of {@link Flavor#changeSource} that suit the net timeout of the {@link #replicaAssignments}. */
+    /** The options of {@link Flavor#changeSource} with which a replica soon notices a silent source, and reconnects at once. */
     public List<String> timeoutOptions() {
-        int timeout = status.shortNetTimeoutSeconds();
         List<String> options = new ArrayList<>();
-        options.add(status.flavor().sourceOption("heartbeat_period") + " = " + (timeout < 2 ? "0.5" : timeout / 2));
+        options.add(status.flavor().sourceOption("heartbeat_period") + " = " + ServerStatus.HEARTBEAT_SECONDS);
         options.addAll(status.flavor().retryOptions());
         return options;
     }

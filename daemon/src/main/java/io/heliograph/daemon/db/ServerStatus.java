@@ -8,6 +8,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -62,8 +65,19 @@ public record ServerStatus(
     public static final int MAX_NET_TIMEOUT_SECONDS = 10;
     /** The {@code replica_net_timeout} that replaces a longer one. */
     private static final int NET_TIMEOUT_SECONDS = 4;
-    /** The key in {@link #settings} for a replica's heartbeat period in seconds. Only MariaDB's replication status has it. */
+    /** How often an idle source sends a heartbeat to a replica that the leader has set up. */
+    public static final double HEARTBEAT_SECONDS = 0.25;
+
+    /**
+     * The keys in {@link #settings} for a replica's heartbeat period in seconds, and for the number of heartbeats that it has received. On MySQL, only
+     * periodic probes have them, and only with the {@link Flavor#heartbeatPrivileges}.
+     */
     public static final String HEARTBEAT_PERIOD = "heartbeat_period";
+
+    public static final String HEARTBEATS = "heartbeats";
+
+    /** The key in {@link #settings} for what the receiver thread is doing, in the words of the process list. */
+    public static final String RECEIVER_STATE = "receiver_state";
     /** The key in {@link #settings} for the seconds between two attempts of a receiver to connect. */
     public static final String CONNECT_RETRY = "connect_retry";
     /** The key in {@link #settings} for the number of the error with which the applier has stopped; 0 for none. */
@@ -83,6 +97,12 @@ public record ServerStatus(
     public static final String MAX_CONNECTIONS = "max_connections";
 
     public static final String THREADS_CONNECTED = "threads_connected";
+
+    private static final Pattern SECONDS = Pattern.compile("\\d{1,9}(\\.\\d+)?");
+
+    /** MySQL manual, "Replication I/O (Receiver) Thread States". */
+    private static final Set<String> AWAITING_EVENT =
+            Set.of("Waiting for source to send event", "Waiting for master to send event");
 
     private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
 
@@ -458,13 +478,42 @@ public record ServerStatus(
         return hasLongNetTimeout() || needsTimeoutOptions();
     }
 
-    /** Whether it needs the {@link RoleSettings#timeoutOptions}, or may: MySQL does not report its heartbeat period. */
+    /** Whether it needs the {@link RoleSettings#timeoutOptions}, or may: its heartbeat period can be unknown. */
     public boolean needsTimeoutOptions() {
+        return (heartbeatPeriod().isPresent() ? hasSlowHeartbeat() : hasLongNetTimeout())
+                || !settings.getOrDefault(CONNECT_RETRY, "1").equals("1");
+    }
+
+    /** Whether its heartbeats are known to be off, or rarer than {@link #HEARTBEAT_SECONDS}. */
+    public boolean hasSlowHeartbeat() {
+        return heartbeatPeriod().stream().anyMatch(seconds -> seconds == 0 || seconds > HEARTBEAT_SECONDS);
+    }
+
+    /** In seconds; empty if unknown. */
+    public OptionalDouble heartbeatPeriod() {
         String period = settings.getOrDefault(HEARTBEAT_PERIOD, "");
-        boolean hasSlowHeartbeat = period.matches("\\d+(\\.\\d+)?")
-                ? Double.parseDouble(period) == 0 || Double.parseDouble(period) >= shortNetTimeoutSeconds()
-                : hasLongNetTimeout();
-        return hasSlowHeartbeat || !settings.getOrDefault(CONNECT_RETRY, "1").equals("1");
+        return SECONDS.matcher(period).matches()
+                ? OptionalDouble.of(Double.parseDouble(period))
+                : OptionalDouble.empty();
+    }
+
+    /**
+     * An opaque value that changes with each event and each heartbeat that this replica receives. A live source changes it at least every {@link
+     * #HEARTBEAT_SECONDS}, unless one event takes longer to arrive.
+     *
+     * @return empty if an unchanged value would prove nothing: the heartbeats are slow or unknown, or the receiver is not waiting for an event, as with a
+     *     full disk
+     */
+    public Optional<String> receiverProgress() {
+        boolean isListening = sources.size() == 1
+                && !received.isEmpty()
+                && AWAITING_EVENT.contains(settings.getOrDefault(RECEIVER_STATE, ""));
+        return isListening
+                        && settings.containsKey(HEARTBEATS)
+                        && heartbeatPeriod().isPresent()
+                        && !hasSlowHeartbeat()
+                ? Optional.of(received + " " + settings.get(HEARTBEATS))
+                : Optional.empty();
     }
 
     /** Whether setting its timeouts stops its applier, and discards its relay log. */

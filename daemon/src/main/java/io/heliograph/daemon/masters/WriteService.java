@@ -120,17 +120,23 @@ public final class WriteService {
         this.addresses = new MasterAddresses(log, state, resolver);
     }
 
+    /** As {@link #add(String, HostPort, boolean, ClusterSettings)}, for an unmonitored cluster. */
+    public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk) {
+        return add(alias, master, unresolvedOk, null);
+    }
+
     /**
      * Registers a cluster. The master of a registered cluster is never changed.
      *
      * @param unresolvedOk whether to accept a master whose host cannot be resolved
+     * @param settings of a new cluster; null to leave it unmonitored
      * @throws IllegalArgumentException if alias or master cannot be stored
      */
-    public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk) {
+    public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk, @Nullable ClusterSettings settings) {
         Resolved resolved = resolve(alias, master, Purpose.REQUEST).join();
         SetMaster command = new SetMaster(alias, prefix, resolved.masters().get(0), null, true, "", clock.millis(), 0);
         return (unresolvedOk ? Optional.<WriteOutcome>empty() : checkNew(alias, master, resolved))
-                .orElseGet(() -> warn(resolved, append(new AddCluster(command))));
+                .orElseGet(() -> warn(resolved, append(new AddCluster(command, settings))));
     }
 
     /** Rejects a new cluster whose master cannot be resolved: its name is probably mistyped. */

@@ -421,7 +421,7 @@ class ApplyCommandTest {
             two.heartbeat = "30.000";
             Run enabled = apply(file);
             assertThat(enabled.err()).isEmpty();
-            assertThat(enabled.out()).contains(two.address() + ": set master_heartbeat_period = 2");
+            assertThat(enabled.out()).contains(two.address() + ": set master_heartbeat_period = 0.25");
             assertThat(orders().policy().isAutomatic()).isTrue();
 
             two.heartbeat = "30.000";

@@ -156,7 +156,7 @@ abstract class ReparentFixture {
                     "set global slave_net_timeout = 4",
                     "set global rpl_semi_sync_slave_enabled = 1",
                     "stop slave",
-                    "change master to master_heartbeat_period = 2",
+                    "change master to master_heartbeat_period = 0.25",
                     "start slave");
         }
     }

@@ -250,7 +250,7 @@ abstract sealed class Database {
             run(
                     "set global read_only = 1",
                     "stop slave",
-                    "change master to master_host='%s', master_port=%d, master_user='%s', master_password='%s', master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=2"
+                    "change master to master_host='%s', master_port=%d, master_user='%s', master_password='%s', master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=0.25"
                             .formatted(master.host, DataCentre.DATABASE_PORT, user, password),
                     "start slave");
         }
@@ -317,7 +317,9 @@ abstract sealed class Database {
                     "set sql_log_bin = 0",
                     "create user helio@'%' identified by 'observe'",
                     "grant replication client, replication slave, replication_slave_admin, system_variables_admin, connection_admin,"
-                            + " system_user, process, reload on *.* to helio@'%'");
+                            + " system_user, process, reload on *.* to helio@'%'",
+                    "grant select on performance_schema.replication_connection_configuration to helio@'%'",
+                    "grant select on performance_schema.replication_connection_status to helio@'%'");
             if (settings.isRebuilding()) {
                 // from the next start on, because the set-up has yet to write
                 database.run("set persist_only super_read_only = 1");
@@ -362,7 +364,7 @@ abstract sealed class Database {
             run(
                     "set global super_read_only = 1",
                     "stop replica",
-                    "change replication source to source_host = '%s', source_port = %d, source_user = '%s', source_password = '%s', source_auto_position = 1, source_heartbeat_period = 2, get_source_public_key = 1"
+                    "change replication source to source_host = '%s', source_port = %d, source_user = '%s', source_password = '%s', source_auto_position = 1, source_heartbeat_period = 0.25, get_source_public_key = 1"
                             .formatted(master.host, DataCentre.DATABASE_PORT, user, password),
                     "start replica");
         }

@@ -28,6 +28,9 @@ final class Evidence {
     private static final long TOLERATED_MICROS = 500_000;
     /** Maximum delay with which a change in a Consul is recorded. */
     private static final long LATE_MICROS = 200_000;
+    /** {@code blank-without-quorum} takes a second longer than the stall timeout, and an election more. */
+    private static final long LATE_BLANKING_MICROS = 2_000_000;
+
     /** Shorter gaps between two rows are not reported. */
     private static final long PAUSE_MICROS = 100_000;
 
@@ -107,7 +110,7 @@ final class Evidence {
                 .filter(entry -> !entry.isCurrent())
                 .forEach(entry -> problems.add("the record of a Consul is not complete"));
         if (isFenced) {
-            checkFence();
+            checkFence(Duration.ZERO.equals(maxDataLoss));
         }
         System.out.println("longest time without an acknowledged row, in each scenario:");
         reportInterruptions("  where master, node and Consul were up and connected", window -> true, false);
@@ -233,8 +236,12 @@ final class Evidence {
                 .orElseThrow();
     }
 
-    /** An isolated data centre must name no master when another one is promoted. */
-    private void checkFence() {
+    /**
+     * An isolated data centre must name no master when another one is promoted.
+     *
+     * @param isLossless whether the missing ACKs fence the old master. Such a failover does not wait for the keys, which may be blanked a little later
+     */
+    private void checkFence(boolean isLossless) {
         for (Window window : windows) {
             if (window.scenario() != Scenario.DATA_CENTRE_CUT) {
                 continue;
@@ -245,7 +252,8 @@ final class Evidence {
                     .findFirst()
                     .orElse(0);
             int isolated = window.affected().get(0).number();
-            if (!EntryRecorder.named(changes.get(isolated - 1), "", promoted, promoted)) {
+            if (!EntryRecorder.named(
+                    changes.get(isolated - 1), "", promoted, promoted + (isLossless ? LATE_BLANKING_MICROS : 0))) {
                 problems.add("dc" + isolated + " was isolated, but still named a master");
             }
         }

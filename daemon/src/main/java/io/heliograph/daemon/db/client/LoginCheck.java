@@ -104,7 +104,7 @@ public record LoginCheck(
                 recommended = flavor.accountsPrivileges();
             }
         } else {
-            recommended = Privileges.missing(session, List.of(Privileges.PROCESS));
+            recommended = Privileges.missing(session, recommended(flavor, false));
             try {
                 session.status(TIMEOUT);
             } catch (ServerError e) {
@@ -140,7 +140,7 @@ public record LoginCheck(
     }
 
     private static List<String> recommended(Flavor flavor, boolean isAdmin) {
-        return isAdmin ? flavor.accountsPrivileges() : List.of(Privileges.PROCESS);
+        return isAdmin ? flavor.accountsPrivileges() : union(List.of(Privileges.PROCESS), flavor.heartbeatPrivileges());
     }
 
     private static List<String> union(List<String> some, List<String> others) {

@@ -205,6 +205,9 @@ public final class MySqlAdmin implements AutoCloseable {
 
     /** Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were stopped. */
     private void stopReceiver(boolean keepsAcks) throws ServerError, IOException {
+        if (admin.last().maySendAcks()) {
+            admin.flavor().shortenReceiverStop().ifPresent(admin.session()::post);
+        }
         admin.change(statement("stop", "io_thread"));
         if (!keepsAcks && admin.last().supportsSemiSync()) {
             admin.set(admin.last().semiSyncVariable(false, "enabled"), "0");
@@ -276,7 +279,7 @@ public final class MySqlAdmin implements AutoCloseable {
                 login == null && !wasMaster
                         ? SourceOptions.address(flavor, master)
                         : SourceOptions.of(flavor, master, login, tls.isEnabled()));
-        options.addAll(setsTimeout ? settings().timeoutOptions() : flavor.retryOptions());
+        options.addAll(settings().timeoutOptions()); // a new address resets the heartbeat period
         if (wasMaster) {
             options.addAll(SourceOptions.tls(flavor, tls));
             options.addAll(flavor.firstSourceOptions());
@@ -363,8 +366,10 @@ public final class MySqlAdmin implements AutoCloseable {
 
     /** A replica that logs in as another user than this node's keeps its password, which is the operator's. */
     private List<String> outdatedSourceOptions() throws ServerError, IOException {
-        List<String> options =
-                new ArrayList<>(admin.last().needsTimeoutOptions() ? settings().timeoutOptions() : List.of());
+        // only the periodic probes have MySQL's heartbeat period, and setting it again does no harm there
+        boolean mayNeedOptions =
+                admin.last().needsTimeoutOptions() || admin.flavor().changesOptionsWhileApplying();
+        List<String> options = new ArrayList<>(mayNeedOptions ? settings().timeoutOptions() : List.of());
         ReplicationLogin login = replication.get();
         if (login != null && admin.last().isLoginDenied() && login.user().equals(sourceUser())) {
             options.add(SourceOptions.password(admin.flavor(), login));

@@ -48,6 +48,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** The statement with which the replication sources were last queried; null before the first time. */
     volatile @Nullable String sourcesQuery;
 
+    /** The query for a replica's heartbeats; null if none is needed, or the server has denied it. */
+    volatile @Nullable String heartbeatQuery;
+
     /** The version in the handshake of MySQL or MariaDB; empty before it, and for PostgreSQL. */
     volatile String version = "";
 

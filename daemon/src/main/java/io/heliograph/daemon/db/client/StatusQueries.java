@@ -88,6 +88,9 @@ final class StatusQueries {
     /** The columns of the replication status that become {@link ServerStatus#settings}, with their keys. */
     private static final Map<String, String> SOURCE_SETTINGS = Map.of(
             "Slave_heartbeat_period", ServerStatus.HEARTBEAT_PERIOD,
+            "Slave_received_heartbeats", ServerStatus.HEARTBEATS,
+            "Slave_IO_State", ServerStatus.RECEIVER_STATE,
+            "Replica_IO_State", ServerStatus.RECEIVER_STATE,
             "Connect_Retry", ServerStatus.CONNECT_RETRY,
             "SQL_Delay", ServerStatus.DELAY,
             "Last_SQL_Errno", ServerStatus.APPLIER_ERROR);
@@ -122,18 +125,23 @@ final class StatusQueries {
                    or state in ('Waiting for backup lock', 'Waiting for global read lock'))
             group by state""";
 
+    private static final CompletableFuture<Map<String, String>> NO_HEARTBEATS =
+            CompletableFuture.completedFuture(Map.of());
+
     private StatusQueries() {}
 
     /**
      * Queries the status of a MySQL or MariaDB server.
      *
-     * @param maxAge a master's replication status is queried at most ten times in this period
+     * @param maxAge a master's replication status is queried at most ten times in this period. Zero for a single read, which omits MySQL's heartbeats
      */
     static CompletableFuture<ServerStatus> mysql(SqlConnection connection, Duration maxAge) {
         var status = select(connection, MYSQL_STATUS);
-        // if both queries are needed, they share one round trip
-        String expected = maxAge.isZero() ? connection.sourcesQuery : null;
+        // the queries that will be needed share one round trip
+        boolean mayHaveSource = connection.noSourceNanos == null;
+        String expected = maxAge.isZero() || mayHaveSource ? connection.sourcesQuery : null;
         var early = expected == null ? null : select(connection, expected);
+        var earlyHeartbeats = expected == null ? null : heartbeats(connection, maxAge);
         return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(role);
@@ -148,18 +156,44 @@ final class StatusQueries {
                     && System.nanoTime() - noSourceNanos < maxAge.toNanos() / 10) {
                 return CompletableFuture.completedFuture(mysqlServer(role, settings, List.of(), flavor, false));
             }
-            connection.sourcesQuery = statement;
+            if (!statement.equals(connection.sourcesQuery)) {
+                connection.sourcesQuery = statement;
+                connection.heartbeatQuery =
+                        isGroup ? null : flavor.heartbeatQuery().orElse(null);
+            }
             var response = early != null && statement.equals(expected) ? early : select(connection, statement);
-            return response.handle((all, failure) -> {
-                if (failure != null) {
-                    throw explain(failure, isGroup, flavor);
-                }
-                List<Map<String, String>> sources = all.stream()
-                        .filter(row -> !DatabaseProbe.TEST_CHANNEL.equals(row.get(flavor.column("Channel_Name"))))
-                        .toList();
-                connection.noSourceNanos = sources.isEmpty() ? System.nanoTime() : null;
-                return mysqlServer(role, settings, sources, flavor, isGroup);
-            });
+            var heartbeats = earlyHeartbeats != null || (isWritable(role) && !mayHaveSource)
+                    ? earlyHeartbeats
+                    : heartbeats(connection, maxAge);
+            return response.exceptionally(failure -> {
+                        throw explain(failure, isGroup, flavor);
+                    })
+                    .thenCombine(Objects.requireNonNullElse(heartbeats, NO_HEARTBEATS), (all, counted) -> {
+                        List<Map<String, String>> sources = all.stream()
+                                .filter(row ->
+                                        !DatabaseProbe.TEST_CHANNEL.equals(row.get(flavor.column("Channel_Name"))))
+                                .toList();
+                        connection.noSourceNanos = sources.isEmpty() ? System.nanoTime() : null;
+                        settings.putAll(counted);
+                        return mysqlServer(role, settings, sources, flavor, isGroup);
+                    });
+        });
+    }
+
+    /** The settings of the {@link Flavor#heartbeatQuery}; none if it fails. Then it is not repeated on this connection. */
+    private static CompletableFuture<Map<String, String>> heartbeats(SqlConnection connection, Duration maxAge) {
+        String query = connection.heartbeatQuery;
+        if (query == null || maxAge.isZero()) {
+            return NO_HEARTBEATS;
+        }
+        return select(connection, query).handle((rows, failure) -> {
+            if (failure != null) {
+                connection.heartbeatQuery = null;
+                return Map.of();
+            }
+            Map<String, String> counted = new HashMap<>(rows.isEmpty() ? Map.of() : rows.get(0));
+            counted.keySet().retainAll(List.of(ServerStatus.HEARTBEAT_PERIOD, ServerStatus.HEARTBEATS));
+            return counted;
         });
     }
 

@@ -45,11 +45,13 @@ import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.daemon.ha.rules.Round;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.rules.Witnesses;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -76,7 +78,7 @@ final class ClusterController {
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
 
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
-    /** An older list of disabled events is not trusted; the failover delay is added. */
+    /** An older list of disabled events is not trusted; the stall timeout is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
     private static final Duration PRIVILEGES_INTERVAL = Duration.ofMinutes(1);
@@ -116,12 +118,18 @@ final class ClusterController {
         /** See {@link Isolation#isRefusing}. */
         private final Streak refusing = new Streak();
 
+        /** See {@link Isolation#isPortClosed}. */
+        private final Streak portClosed = new Streak();
+
         /** See {@link FencingOutlook#privilegedUsers}. */
         private List<String> privilegedUsers = List.of();
 
         private @Nullable Moment nextUsersRead;
 
         private @Nullable Sample<List<Report>> lastRound;
+
+        /** The {@link Witnesses#silence} in that round; null for none. */
+        private @Nullable Duration replicaSilence;
         /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
         private @Nullable Sample<Set<String>> disabledEvents;
 
@@ -204,6 +212,7 @@ final class ClusterController {
                     && (result.value().state() == Outcome.State.OK
                             || result.value().state() == Outcome.State.ERROR)) {
                 tenure(cluster).refusing.observe(result, false);
+                tenure(cluster).portClosed.observe(result, false);
                 noteSelfFencing(cluster);
             }
             result.value().result().ifPresent(status -> reconciler
@@ -233,13 +242,17 @@ final class ClusterController {
      * Call after each round that evaluated this cluster, on leader and followers.
      *
      * @param isMasterDead whether the diagnosis is {@code dead-master}, disregarding maintenance; false without a monitoring quorum
+     * @param silence see {@link Witnesses#silence}; null for none
      */
-    void onRound(Sample<List<Report>> reports, boolean isMasterDead) {
+    void onRound(Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         cluster().ifPresent(cluster -> {
             Tenure current = tenure(cluster);
             current.lastRound = reports;
+            current.replicaSilence = silence;
             current.deadStreak.observe(reports, isMasterDead);
-            current.refusing.observe(reports, Isolation.isRefusing(cluster, context.contactOf(reports)));
+            NodeContact contact = context.contactOf(reports);
+            current.refusing.observe(reports, Isolation.isRefusing(cluster, contact));
+            current.portClosed.observe(reports, Isolation.isPortClosed(cluster, contact));
             advance();
         });
     }
@@ -467,7 +480,7 @@ final class ClusterController {
                         probed.get(cluster.master().address()))
                 .withAliases(probed.aliases());
         recordLoss(cluster, view, probed);
-        Optional<Reparent> failover = dueFailover(cluster, view);
+        Optional<Reparent> failover = dueFailover(cluster, Replicas.withSilence(view, probed));
         if (failover.isPresent()) {
             begin(cluster, failover.get(), !view.isReachable(cluster.master().address()));
             return;
@@ -582,20 +595,35 @@ final class ClusterController {
                         "automatic failover: the master failed again"));
     }
 
-    /** A master that hangs, or is cut off, has been silent for seconds when its replicas time out. These count towards the delay. */
+    /** A master that has crashed gets the failover delay. A silent one gets the stall timeout, from the start of its silence. */
     private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, ClusterView view) {
-        Streak dead = tenure(cluster).deadStreak;
+        Tenure current = tenure(cluster);
+        Streak dead = current.deadStreak;
         if (!dead.heldFor(DEAD_CONFIRMATION)) {
             return false;
         }
-        Duration silent =
-                Duration.ofMillis(assess(context.state(), cluster, view).loss().deathMillis());
-        Duration untilReplicasNoticed =
-                silent.minus(context.moment().since(dead.since().orElseThrow()));
+        Duration deadFor = context.moment().since(dead.since().orElseThrow());
+        Duration lostByNodes =
+                Duration.ofMillis(DataLoss.of(evidence(cluster, view)).deathMillis());
+        Duration lostByReplicas =
+                Objects.requireNonNullElse(current.replicaSilence, deadFor.plus(shortestNetTimeout(view)));
+        Duration untilReplicasNoticed = lostByNodes.minus(deadFor);
+        // silence cannot be noticed before a probe has timed out; behind a proxy, that is the only sign of a crash
+        boolean wasNoticedAtOnce = current.replicaSilence == null && untilReplicasNoticed.compareTo(PROBE_TIMEOUT) < 0;
+        boolean hasCrashed = wasNoticedAtOnce || current.portClosed.heldFor(failoverDelay(cluster));
+        boolean hasStalled =
+                Collections.min(List.of(lostByNodes, lostByReplicas)).compareTo(stallTimeout(cluster)) >= 0;
         // replicas that lose the master much later than the nodes may only be reconnecting
         boolean isOneFailure = untilReplicasNoticed.toSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
-        return dead.heldFor(failoverDelay(cluster))
-                || (isOneFailure && silent.compareTo(failoverDelay(cluster).plus(PROBE_TIMEOUT)) >= 0);
+        return dead.heldFor(failoverDelay(cluster)) ? hasCrashed || hasStalled : isOneFailure && hasStalled;
+    }
+
+    private static Duration shortestNetTimeout(ClusterView view) {
+        return Duration.ofSeconds(view.results()
+                .filter(each -> each.source() != null)
+                .mapToInt(each -> each.server().netTimeoutSeconds())
+                .min()
+                .orElse(0));
     }
 
     private Reparent automatic(RegisteredCluster cluster, ClusterView view, GtidSet minimum, String cause) {
@@ -672,7 +700,7 @@ final class ClusterController {
         }
         Tenure old = tenure(cluster).master.equals(reparent.from()) ? tenure : previousTenure;
         Sample<Set<String>> events = old != null && old.master.equals(reparent.from()) ? old.disabledEvents : null;
-        if (events != null && isFresh(events, EVENTS_TTL.plus(failoverDelay(cluster)))) {
+        if (events != null && isFresh(events, EVENTS_TTL.plus(stallTimeout(cluster)))) {
             reconciler.memory().setDisabledEvents(events.value());
         }
     }
@@ -918,6 +946,10 @@ final class ClusterController {
 
     private static Duration failoverDelay(RegisteredCluster cluster) {
         return Duration.ofMillis(cluster.policy().timing().delayMillis());
+    }
+
+    private static Duration stallTimeout(RegisteredCluster cluster) {
+        return Duration.ofMillis(cluster.policy().timing().effectiveStallTimeoutMillis());
     }
 
     private static Reparent.Phase phase(RegisteredCluster cluster) {

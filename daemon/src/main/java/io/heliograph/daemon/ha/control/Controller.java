@@ -333,8 +333,8 @@ public final class Controller {
         refreshSoon(alias);
     }
 
-    private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead) {
-        control(alias, controller -> controller.onRound(reports, isMasterDead));
+    private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
+        control(alias, controller -> controller.onRound(reports, isMasterDead, silence));
         Entry entry = Objects.requireNonNull(clusters.get(alias));
         if (monitor.diagnosis(alias).equals(entry.shown)) {
             refreshSoon(alias);

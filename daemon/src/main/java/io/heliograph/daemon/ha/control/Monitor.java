@@ -90,7 +90,7 @@ final class Monitor {
 
     interface Listener {
         /** See {@link ClusterController#onRound}. */
-        void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead);
+        void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence);
     }
 
     /** What this node remembers of a monitored cluster. */
@@ -396,7 +396,10 @@ final class Monitor {
             isMasterDead = decide(progress, round.with(view)).condition() == Condition.DEAD_MASTER;
         }
         progress.hadQuorum = view != null;
-        listener.onRound(cluster.alias(), round, isMasterDead);
+        Duration silence = isMasterDead && view != null
+                ? new Witnesses(cluster, view).silence().orElse(null)
+                : null;
+        listener.onRound(cluster.alias(), round, isMasterDead, silence);
     }
 
     private static boolean isUnprobed(HostPort server, ClusterView view) {

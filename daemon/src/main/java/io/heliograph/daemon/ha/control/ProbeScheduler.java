@@ -101,11 +101,14 @@ final class ProbeScheduler implements ClusterController.Probes {
 
         /** Last identity seen at this address; kept when a probe fails. */
         private ServerStatus identity = ServerStatus.UNKNOWN;
-        /** Null before the first probe, and after the server has closed the connection. */
+        /** Null before the first probe, and when the next one is due at once. */
         private @Nullable Moment probedAt;
 
         /** The {@link Result#at} of the last probe that this node did not stall in; null for none. */
         private @Nullable Moment concludedAt;
+
+        /** Whether the probe in flight has been found slow. */
+        private boolean isSlow;
 
         Target(HostPort address) {
             this.address = address;
@@ -255,14 +258,14 @@ final class ProbeScheduler implements ClusterController.Probes {
     void onConnectionLost(HostPort server) {
         Target target = targets.get(server);
         if (target != null) {
-            target.probedAt = null;
-            target.clusters.forEach(cluster -> cluster.isOverdue = true);
+            probeSoon(target);
         }
     }
 
     /** Starts the probes that are due. */
     void tick() {
         overload.tick(() -> clusters.values().stream().anyMatch(this::isProbeOfMasterLate));
+        inFlight.forEach(this::noteIfSlow);
         int free = MAX_IN_FLIGHT - awaitedProbes();
         if (free <= 0) {
             return;
@@ -318,10 +321,32 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** Number of probes in flight that are expected to complete soon. */
     private int awaitedProbes() {
-        Duration limit = Duration.ofNanos(Math.max(TICK.toNanos(), SLOW_PROBE_FACTOR * averageLatencyNanos));
-        return (int) inFlight.entrySet().stream()
-                .filter(each -> !each.getKey().isUnreachable() && context.isWithin(limit, each.getValue()))
+        return (int) inFlight.keySet().stream()
+                .filter(target -> !target.isUnreachable() && !target.isSlow)
                 .count();
+    }
+
+    /** A master that is slow to respond may hang. Its replicas are probed at once, because their silence counts only from a probe. */
+    private void noteIfSlow(Target target, Moment sent) {
+        Duration limit = Duration.ofNanos(Math.max(TICK.toNanos(), SLOW_PROBE_FACTOR * averageLatencyNanos));
+        if (target.isSlow || context.isWithin(limit, sent)) {
+            return;
+        }
+        target.isSlow = true;
+        for (Cluster cluster : target.clusters) {
+            if (!target.isUnreachable()
+                    && cluster.registered.policy().isAutomatic()
+                    && cluster.registered.master().address().equals(target.address)) {
+                cluster.servers.stream()
+                        .filter(replica -> !inFlight.containsKey(replica))
+                        .forEach(this::probeSoon);
+            }
+        }
+    }
+
+    private void probeSoon(Target target) {
+        target.probedAt = null;
+        target.clusters.forEach(cluster -> cluster.isOverdue = true);
     }
 
     private void addIfDue(Cluster cluster, Target target, List<DueProbe> due) {
@@ -380,6 +405,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private void onResult(Target target, Sample<Outcome<ServerStatus>> sample) {
         inFlight.remove(target);
+        target.isSlow = false;
         Outcome<ServerStatus> outcome = sample.value()
                 .result()
                 .map(reported -> Outcome.ok(withCorrectedLag(target, sample.with(reported))))
@@ -404,7 +430,8 @@ final class ProbeScheduler implements ClusterController.Probes {
             }
             String alias = cluster.registered.alias();
             context.runFor(alias, () -> {
-                cluster.histories.add(target.address, probeResult(cluster, target, result), cluster.known, at);
+                cluster.histories.add(
+                        target.address, probeResult(cluster, target, result), cluster.known, at, sample.received());
                 listener.onProbe(alias, target.address, sample);
             });
         }

@@ -38,6 +38,10 @@ public final class ConditionText {
         return " starts when the master has been dead for " + delay;
     }
 
+    public static String startsAfter(String delay, String stallTimeout) {
+        return startsAfter(delay) + ", or silent for " + stallTimeout;
+    }
+
     public static String automaticFailoverTo(HostPort candidate, String start) {
         return "an automatic failover to " + candidate + start;
     }

@@ -245,10 +245,10 @@ public record ClusterView(
                                         each.receiving() && server.equals(each.source()) && each.ageMillis() < millis));
     }
 
-    /** Whether any replica's receiver thread is connected to this server, even if its applier has stopped. */
-    public boolean hasConnectedReplica(HostPort server) {
+    /** Whether any replica {@link ProbeResult#hearsSource hears} this server, even if its applier has stopped. */
+    public boolean isHeardByReplica(HostPort server) {
         return servers.values().stream()
-                .anyMatch(each -> each.isReachable() && each.isConnected() && server.equals(each.source()));
+                .anyMatch(each -> each.isReachable() && each.hearsSource() && server.equals(each.source()));
     }
 
     /** Whether any replica is replicating from this server. */

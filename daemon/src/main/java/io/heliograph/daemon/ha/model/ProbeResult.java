@@ -139,6 +139,11 @@ public record ProbeResult(
                 || (!server.received().isEmpty() && server.sources().stream().anyMatch(ServerStatus.Source::isStarted));
     }
 
+    /** Whether it {@link #isConnected}, and its source has not fallen silent. Only periodic probes can tell the two apart. */
+    public boolean hearsSource() {
+        return isConnected() && !history.isSourceSilent();
+    }
+
     public ProbeResult withAge(long millis) {
         return withAge(millis, sinceMillis);
     }

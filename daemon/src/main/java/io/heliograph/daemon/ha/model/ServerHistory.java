@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param source its source in that probe; null for none
  * @param isReplaced whether a different server, or one that has lost transactions, is writable at its address
  * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and had no source
+ * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat from its source. It is measured
+ *     between two probes; 0 unless both had a {@link ServerStatus#receiverProgress}, or the source {@link #isSourceSilent was silent} when the connection ended
  */
 public record ServerHistory(
         ServerStatus written,
@@ -41,10 +44,14 @@ public record ServerHistory(
         boolean isWritable,
         @Nullable HostPort source,
         boolean isReplaced,
-        boolean bypassesReadOnly) {
+        boolean bypassesReadOnly,
+        long silenceMillis) {
 
     /** Older than everything else. */
     public static final long NEVER = Long.MAX_VALUE / 4;
+
+    /** Eight missed heartbeats, and as long as a node waits for a probe. */
+    private static final long SILENT_AFTER_MILLIS = 2_000;
 
     static final ServerHistory NONE = new ServerHistory(
             ServerStatus.UNKNOWN,
@@ -58,7 +65,13 @@ public record ServerHistory(
             false,
             null,
             false,
-            false);
+            false,
+            0);
+
+    /** Whether this replica has lost its source, even if its receiver has not timed out yet. */
+    public boolean isSourceSilent() {
+        return silenceMillis >= SILENT_AFTER_MILLIS;
+    }
 
     ServerHistory olderBy(long millis) {
         return new ServerHistory(
@@ -73,7 +86,8 @@ public record ServerHistory(
                 isWritable,
                 source,
                 isReplaced,
-                bypassesReadOnly);
+                bypassesReadOnly,
+                silenceMillis);
     }
 
     private static long older(long age, long millis) {
@@ -106,7 +120,17 @@ public record ServerHistory(
                 newest != null && newest.isWritable,
                 newest == null ? null : newest.source,
                 histories.stream().anyMatch(ServerHistory::isReplaced),
-                newest != null && newest.bypassesReadOnly);
+                newest != null && newest.bypassesReadOnly,
+                newest == null ? 0 : longestSilence(histories, newest));
+    }
+
+    /** Another node may have seen the silence begin earlier. It is the same one if that node last probed the replica during it. */
+    private static long longestSilence(Collection<ServerHistory> histories, ServerHistory newest) {
+        return histories.stream()
+                .filter(other ->
+                        newest.silenceMillis > 0 && other.receivedMillis < newest.receivedMillis + newest.silenceMillis)
+                .mapToLong(ServerHistory::silenceMillis)
+                .reduce(newest.silenceMillis, Math::max);
     }
 
     private static ServerHistory earliest(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
@@ -145,6 +169,11 @@ public record ServerHistory(
 
             /** When it was last seen to commit despite {@code read_only}; null once it has been quiet for {@link #QUIET_PERIOD}. */
             private @Nullable Moment bypassedAt;
+
+            /** The end of the first probe with the current {@link ServerStatus#receiverProgress}; null without one. */
+            private @Nullable Moment heardAt;
+
+            private long silenceMillis;
         }
 
         private final Map<HostPort, Entry> servers = new HashMap<>();
@@ -153,8 +182,10 @@ public record ServerHistory(
          * Records a probe.
          *
          * @param known the members of the cluster, as recorded in the Raft log
+         * @param at the start of a successful probe, or the end of a failed one
+         * @param end when its result arrived
          */
-        public void add(HostPort address, ProbeResult probe, Map<HostPort, ServerStatus> known, Moment at) {
+        public void add(HostPort address, ProbeResult probe, Map<HostPort, ServerStatus> known, Moment at, Moment end) {
             Entry entry = servers.computeIfAbsent(address, unused -> new Entry());
             if (probe.isAlias() && probe.writable()) {
                 // a probe through an alias shows that the server is alive
@@ -164,6 +195,7 @@ public record ServerHistory(
             }
             boolean isUnreachable = probe.isDown();
             entry.unreachableSince = isUnreachable ? Objects.requireNonNullElse(entry.unreachableSince, at) : null;
+            recordSilence(entry, probe, at, end);
             if (!probe.isReachable()) {
                 return;
             }
@@ -231,6 +263,21 @@ public record ServerHistory(
             boolean wasReplica =
                     entry.receivedAt != null && (entry.aliveAt == null || entry.receivedAt.isAfter(entry.aliveAt));
             return server.continues(entry.written) && (!wasReplica || server.continues(entry.received));
+        }
+
+        private static void recordSilence(Entry entry, ProbeResult probe, Moment start, Moment end) {
+            ServerStatus last = Objects.requireNonNullElse(entry.last, ServerStatus.UNKNOWN);
+            ServerStatus now = probe.server();
+            Optional<String> heard = now.receiverProgress();
+            boolean hasHeardNothing = probe.isConnected()
+                    ? heard.isPresent() && heard.equals(last.receiverProgress())
+                    : entry.silenceMillis >= SILENT_AFTER_MILLIS;
+            if (entry.heardAt != null && hasHeardNothing && now.isSameRun(last) && now.hasSourcesOf(last)) {
+                entry.silenceMillis = Math.max(0, start.since(entry.heardAt).toMillis());
+            } else {
+                entry.heardAt = heard.isPresent() ? end : null;
+                entry.silenceMillis = 0;
+            }
         }
 
         private static void recordBypass(Entry entry, ServerStatus server, Moment at) {
@@ -304,7 +351,8 @@ public record ServerHistory(
                     entry.isWritable,
                     entry.source,
                     entry.isReplaced,
-                    entry.bypassedAt != null);
+                    entry.bypassedAt != null,
+                    entry.silenceMillis);
         }
 
         private static long age(@Nullable Moment event, Moment now) {

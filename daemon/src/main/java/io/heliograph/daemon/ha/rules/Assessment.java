@@ -434,7 +434,7 @@ public record Assessment(
 
     private Optional<Blocker> stillConnected(HostPort server) {
         return !isMasterAlive()
-                        && at(server).isConnected()
+                        && at(server).hearsSource()
                         && master().equals(at(server).source())
                 ? Optional.of(
                         new Blocker(Blocker.Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))

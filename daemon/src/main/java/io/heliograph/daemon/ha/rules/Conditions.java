@@ -221,14 +221,22 @@ public record Conditions(
                 || !cluster.policy().isAutomatic()) {
             return held.or(() -> Optional.ofNullable(diagnosis.ofMaster()));
         }
-        long delay = cluster.policy().timing().delayMillis();
-        String start = delay > FailoverPolicy.Timing.DEFAULT.delayMillis()
-                ? ConditionText.startsAfter(DataLoss.seconds(delay))
-                : ConditionText.IS_STARTING;
+        String start = startOfFailover(cluster.policy().timing());
         String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
                 ? ConditionText.automaticFailoverTo(ready.candidate(), start)
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
+    }
+
+    private static String startOfFailover(FailoverPolicy.Timing timing) {
+        String delay = DataLoss.seconds(timing.delayMillis());
+        if (timing.effectiveStallTimeoutMillis()
+                > Math.max(timing.delayMillis(), FailoverPolicy.Timing.DEFAULT.effectiveStallTimeoutMillis())) {
+            return ConditionText.startsAfter(delay, DataLoss.seconds(timing.effectiveStallTimeoutMillis()));
+        }
+        return timing.delayMillis() > FailoverPolicy.Timing.DEFAULT.delayMillis()
+                ? ConditionText.startsAfter(delay)
+                : ConditionText.IS_STARTING;
     }
 
     /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */

@@ -51,9 +51,12 @@ public record FencingOutlook(
                 .mapToInt(each -> each.server().netTimeoutSeconds())
                 .max()
                 .orElse(0);
+        long detectionMillis = Math.max(
+                netTimeout * 1000L + policy.timing().delayMillis(),
+                policy.timing().effectiveStallTimeoutMillis());
         return REACTION_TIME
-                .plusSeconds(netTimeout + (unseenMillis + 999) / 1000)
-                .plusMillis(policy.maxDataLossMillis() + policy.timing().delayMillis())
+                .plusSeconds((unseenMillis + 999) / 1000)
+                .plusMillis(policy.maxDataLossMillis() + detectionMillis)
                 .plus(hookTimeout.multipliedBy(hooks.contains(Hook.PRE_FAILOVER) ? 2 : 1))
                 .toMillis();
     }

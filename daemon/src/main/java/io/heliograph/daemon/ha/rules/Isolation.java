@@ -49,6 +49,14 @@ public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVan
                 || refused.stream().anyMatch(report -> report.dataCentre().equals(dataCentreOfMaster(cluster)));
     }
 
+    /** Whether the master has most likely crashed. Weaker than {@link #isRefusing}: the refusal of a majority is enough. */
+    public static boolean isPortClosed(RegisteredCluster cluster, NodeContact contact) {
+        long refused = contact.round().value().stream()
+                .filter(report -> isRefusing(cluster, report))
+                .count();
+        return 2 * refused > contact.voters() || isRefusing(cluster, contact);
+    }
+
     private static boolean isRefusing(RegisteredCluster cluster, Report report) {
         Map<HostPort, ProbeResult> results = report.clusters().getOrDefault(cluster.alias(), Map.of());
         return results.getOrDefault(cluster.master().address(), ProbeResult.NOT_PROBED)

@@ -57,7 +57,7 @@ public final class Membership {
         this.isWritable = master.writable() && isSameServer;
         this.isDead = !isSameServer
                 || (master.isDown()
-                        && !view.hasConnectedReplica(published)
+                        && !view.isHeardByReplica(published)
                         && !view.aliases().containsValue(published)
                         && master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS);
     }

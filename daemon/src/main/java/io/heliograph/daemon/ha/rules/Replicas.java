@@ -86,6 +86,17 @@ public final class Replicas {
                         probes));
     }
 
+    /** Adds to direct reads what only the periodic probes can tell: which replicas hear nothing from their source. One that has received more since, does. */
+    public static ClusterView withSilence(ClusterView reads, ClusterView probes) {
+        return reads.map((server, read) -> {
+            ProbeResult probe = probes.get(server);
+            return probe.history().isSourceSilent()
+                            && read.server().received().equals(probe.server().received())
+                    ? read.with(probe.history())
+                    : read;
+        });
+    }
+
     /**
      * Withholds the responses of the servers that a rebuild may erase at any moment, or has left incomplete, so that no other rule relies on their data or
      * changes them. A member of the semi-sync set stays visible, and so does a writable server, unless the copy may have made it so.

@@ -316,6 +316,12 @@ public final class RoleMemory {
         return now.since(work.rejoiningSince.getOrDefault(server, now));
     }
 
+    /** Whether a periodic probe can be older than the last restart of the server's receiver. */
+    boolean hasJustRestarted(HostPort server, Moment now) {
+        Restart last = work.restarts.get(server);
+        return last != null && !now.isAfter(last.at.plus(ClusterView.FRESH));
+    }
+
     /** Whether this restart has just been tried on the same process, so that repeating it would only interrupt replication. */
     boolean hasJustTried(HostPort server, ServerStatus status, Operation<?> restart, Moment now) {
         Restart last = work.restarts.get(server);

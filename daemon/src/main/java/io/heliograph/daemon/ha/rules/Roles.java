@@ -588,11 +588,20 @@ public final class Roles {
         boolean setsTimeouts = ownsSettings(server)
                 && (replica.receiving() || view.isReachable(replica.source()))
                 && status.canSetTimeouts()
-                && (status.hasSlowTimeouts() || status.isLoginDenied())
+                && (status.hasSlowTimeouts() || hasSlowHeartbeatInProbe(server) || status.isLoginDenied())
                 && semiSync.canSpare(current, server);
         return Optional.of(new Operation.ConfigureReplica(changesAcks ? wanted : Acks.UNCHANGED, setsTimeouts))
                 .filter(change ->
                         (changesAcks || setsTimeouts) && !memory.hasJustTried(server, status, change, now.monotonic()));
+    }
+
+    /** On MySQL, only the periodic probes have the heartbeat period. The last one may be older than a repointing or a restart, which has corrected it. */
+    private boolean hasSlowHeartbeatInProbe(HostPort server) {
+        ServerStatus probed = probes.get(server).server();
+        return at(server).server().heartbeatPeriod().isEmpty()
+                && probed.hasSlowHeartbeat()
+                && probed.hasSourcesOf(at(server).server())
+                && !memory.hasJustRestarted(server, now.monotonic());
     }
 
     /** Without lossless automatic failover, the replicas that sent ACKs to the old master send them to the new one. */

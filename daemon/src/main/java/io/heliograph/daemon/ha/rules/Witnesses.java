@@ -5,7 +5,10 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Tells a dead master from one that the nodes cannot see. That no replica is seen connected proves nothing: the connected ones may be hidden by the
@@ -55,9 +58,18 @@ public final class Witnesses {
                 && vanished.stream().noneMatch(cluster.roles().members()::contains);
     }
 
+    /** The shortest silence among the replicas that have lost the master by its heartbeats; empty if there is none. */
+    public Optional<Duration> silence() {
+        return view.results()
+                .filter(replica ->
+                        published.equals(replica.source()) && replica.history().isSourceSilent())
+                .map(replica -> Duration.ofMillis(replica.history().silenceMillis()))
+                .min(Comparator.naturalOrder());
+    }
+
     /** A receiver that the operator has stopped has no error. */
     private boolean hasLostMaster(ProbeResult replica) {
-        return !replica.isConnected()
+        return !replica.hearsSource()
                 && (published.equals(replica.source()) || ProbeResult.UNKNOWN.equals(replica.source()))
                 && replica.server().sources().stream()
                         .allMatch(

@@ -135,6 +135,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
         long maxDataLoss = policy.maxDataLossMillis();
         json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
         json.put("failoverDelay", Durations.shortText(policy.timing().delayMillis()));
+        json.put("stallTimeout", Durations.shortText(policy.timing().stallTimeoutMillis()));
         json.put("cooldown", Durations.shortText(policy.timing().cooldownMillis()));
         json.set("noPromote", addresses(policy.noPromote()));
         json.set("prefer", addresses(placement.preferred()));

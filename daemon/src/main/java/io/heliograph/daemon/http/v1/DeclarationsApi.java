@@ -144,13 +144,10 @@ public record DeclarationsApi(
             ClusterSettings declared,
             Map<HostPort, ProbeResult> probes,
             boolean isForced) {
-        WriteOutcome outcome = service.add(alias, master, false);
-        if (!(outcome instanceof WriteOutcome.Committed added)) {
-            return outcome;
-        }
-        RegisteredCluster cluster = node.cluster(alias);
-        return SettingsApi.combined(
-                added, settings.apply(cluster, patch(cluster, declared, isForced), next -> probes.values()));
+        return settings.register(
+                new SettingsApi.NewCluster(alias, master, false, () -> declared),
+                cluster -> patch(cluster, declared, isForced),
+                next -> probes.values());
     }
 
     /** @throws HttpProblem 409 for a change that an unattended run must not make */

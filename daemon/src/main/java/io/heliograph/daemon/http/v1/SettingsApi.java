@@ -22,6 +22,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sets clusters up: {@code cluster add}, {@code cluster configure} and {@code acknowledge}. Adding and configuring are idempotent, so that
@@ -46,6 +48,8 @@ public record SettingsApi(
         WriteHandler writes,
         ClusterJson json,
         DryRuns dryRuns) {
+
+    private static final int MAX_REGISTRATIONS = 5;
 
     public void addTo(Router router) {
         router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
@@ -75,27 +79,83 @@ public record SettingsApi(
         ClustersApi.checkSpace(node, alias);
         SettingsPatch patch = new SettingsPatch(
                 body, Stream.concat(Stream.of(master), servers.stream()).toList());
-        if (!servers.isEmpty() && node.state().clusters().get(alias).isEmpty()) {
-            checkNew(alias, master, patch);
-        }
         return write(request, alias, () -> {
             ClustersApi.checkOwnership(request, service, alias, master);
-            WriteOutcome outcome = service.add(alias, master, unresolvedOk);
-            if (!(outcome instanceof WriteOutcome.Committed added)) {
-                return outcome;
-            }
-            RegisteredCluster cluster = node.cluster(alias);
-            HostPort actual = cluster.master().address();
-            WriteOutcome.Committed done = actual.equals(master)
-                    ? added
-                    : added.with(List.of("the master of " + alias + " stays " + actual
-                            + "; only publish, switchover and failover change it"));
-            return servers.isEmpty() ? done : combined(done, apply(cluster, patch));
+            return register(
+                    new NewCluster(
+                            alias,
+                            master,
+                            unresolvedOk,
+                            () -> servers.isEmpty() ? null : checkNew(alias, master, patch)),
+                    cluster -> servers.isEmpty() ? null : patch,
+                    next -> probe(alias, next.kind(), next.servers()));
         });
     }
 
+    /** @param settings checks and returns them, whenever the cluster is about to be created; null for an unmonitored one */
+    record NewCluster(
+            String alias, HostPort master, boolean unresolvedOk, Supplier<@Nullable ClusterSettings> settings) {}
+
+    /**
+     * Registers a new cluster together with its settings, as one command. A second command is needed only to enable automatic failover, or to change a
+     * cluster that exists. If the cluster is removed between the two, it is registered again.
+     *
+     * @param change of the second command; null for none
+     * @param prober see {@link #apply}
+     */
+    WriteOutcome register(
+            NewCluster wanted,
+            Function<RegisteredCluster, @Nullable SettingsPatch> change,
+            Function<ClusterSettings, Collection<ProbeResult>> prober) {
+        String alias = wanted.alias();
+        for (int attempt = 0; attempt < MAX_REGISTRATIONS; attempt++) {
+            ClusterSettings settings = node.state().clusters().get(alias).isPresent()
+                    ? null
+                    : wanted.settings().get();
+            WriteOutcome first =
+                    service.add(alias, wanted.master(), wanted.unresolvedOk(), withoutAutoFailover(settings));
+            if (!(first instanceof WriteOutcome.Committed added)) {
+                return first;
+            }
+            if (added.changed() && settings != null) {
+                added = added.with(loginWarnings(alias, settings, prober.apply(settings)));
+                if (!settings.policy().isAutomatic()) {
+                    return added;
+                }
+            }
+            RegisteredCluster cluster = node.state().clusters().get(alias).orElse(null);
+            if (cluster != null) {
+                added = warnOfOtherMaster(cluster, wanted.master(), added);
+                SettingsPatch patch = change.apply(cluster);
+                WriteOutcome both = patch == null ? added : combined(added, apply(cluster, patch, prober));
+                if (!(both instanceof WriteOutcome.Refused refused && refused.reason() == Reason.UNKNOWN_CLUSTER)) {
+                    return both;
+                }
+            }
+        }
+        return new WriteOutcome.Refused(
+                Reason.CONCURRENT_CHANGE,
+                "the cluster '" + alias + "' keeps being removed by other requests; try again",
+                null);
+    }
+
+    private static @Nullable ClusterSettings withoutAutoFailover(@Nullable ClusterSettings settings) {
+        return settings != null && settings.policy().isAutomatic()
+                ? settings.withPolicy(FailoverPolicy.manual(settings.policy().noPromote()))
+                : settings;
+    }
+
+    private static WriteOutcome.Committed warnOfOtherMaster(
+            RegisteredCluster cluster, HostPort named, WriteOutcome.Committed added) {
+        HostPort actual = cluster.master().address();
+        return actual.equals(named)
+                ? added
+                : added.with(List.of("the master of " + cluster.alias() + " stays " + actual
+                        + "; only publish, switchover and failover change it"));
+    }
+
     /** The outcome of registering a cluster and then configuring it. */
-    static WriteOutcome combined(WriteOutcome.Committed added, WriteOutcome configured) {
+    private static WriteOutcome combined(WriteOutcome.Committed added, WriteOutcome configured) {
         return configured instanceof WriteOutcome.Committed second
                 ? new WriteOutcome.Committed(
                                 added.revision(),
@@ -110,7 +170,7 @@ public record SettingsApi(
     }
 
     /** Rejects bad settings, and a replica named as the master, before anything is registered. */
-    private void checkNew(String alias, HostPort master, SettingsPatch patch) {
+    private ClusterSettings checkNew(String alias, HostPort master, SettingsPatch patch) {
         ClusterSettings settings = Objects.requireNonNull(patch.applyTo(null, master));
         if (!patch.isForced()
                 && probe(alias, settings.kind(), List.of(master)).stream()
@@ -118,6 +178,7 @@ public record SettingsApi(
             throw HttpProblem.conflict(master
                     + " is read-only; name the writable server as the master, or add --force for a standby cluster");
         }
+        return settings;
     }
 
     private CompletableFuture<ApiResponse> configure(ApiRequest request) {

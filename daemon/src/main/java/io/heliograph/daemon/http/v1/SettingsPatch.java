@@ -43,6 +43,7 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "maxDataLoss",
             "selfFencing",
             "failoverDelay",
+            "stallTimeout",
             "cooldown",
             "noPromote",
             "prefer",
@@ -149,8 +150,10 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
 
     private Timing timing(Timing current) {
         long delay = Timing.DEFAULT.delayMillis();
+        long stall = Timing.DEFAULT.stallTimeoutMillis();
         return new Timing(
                 millis("failoverDelay", delay, delay, MAX_FAILOVER_DELAY).orElse(current.delayMillis()),
+                millis("stallTimeout", stall, stall, MAX_FAILOVER_DELAY).orElse(current.stallTimeoutMillis()),
                 millis("cooldown", Timing.DEFAULT.cooldownMillis(), 0, MAX_COOLDOWN)
                         .orElse(current.cooldownMillis()));
     }

@@ -150,6 +150,7 @@ paths:
                 autoFailover: { type: boolean }
                 maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover promotes a replica only if it lacked at most this period when the master was last seen, from 3s to 50s. A master that is only cut off loses more, until it is fenced. none or 0s: semi-sync must prove that none is lost." }
                 failoverDelay: { type: string, example: "30s", description: "How long the master must be dead before an automatic failover, from 1400ms to 10m. default: 1400ms." }
+                stallTimeout: { type: string, example: "10s", description: "How long a master that hangs or is cut off may be silent before an automatic failover, from 3s to 10m. default: 3s. A longer failoverDelay takes its place." }
                 cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
@@ -194,6 +195,7 @@ paths:
                 autoFailover: { type: boolean }
                 maxDataLoss: { type: string }
                 failoverDelay: { type: string }
+                stallTimeout: { type: string }
                 cooldown: { type: string }
                 noPromote: *servers
                 prefer: *servers
@@ -979,6 +981,7 @@ components:
         selfFencing: { const: true }
         maxDataLoss: { type: string }
         failoverDelay: { type: string }
+        stallTimeout: { type: string }
         cooldown: { type: string }
         noPromote: *servers
         prefer: *servers
@@ -1016,6 +1019,7 @@ components:
         rejoining: { description: "Servers that the leader repoints to the master as soon as it can, such as a dead old master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         maxDataLoss: { description: "A time such as 5s; null if no acknowledged write may be lost.", type: [string, "null"] }
         failoverDelay: { type: string, example: "1400ms" }
+        stallTimeout: { type: string, example: "3s" }
         cooldown: { type: string, example: "1h" }
         noPromote: *servers
         prefer: *servers
@@ -1025,7 +1029,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object

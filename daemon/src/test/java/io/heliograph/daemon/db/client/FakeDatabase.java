@@ -40,7 +40,7 @@ public final class FakeDatabase implements AutoCloseable {
     public volatile String io = "Yes";
     public volatile String sql = "Yes";
     /** In seconds; only MariaDB reports it. */
-    public volatile String heartbeat = "2";
+    public volatile String heartbeat = "0.25";
 
     public volatile boolean isDown;
     public volatile int clients;
@@ -540,9 +540,10 @@ public final class FakeDatabase implements AutoCloseable {
         } else if (query.startsWith("start ")) {
             io = "Yes";
             sql = "Yes";
-        } else if (query.contains("_heartbeat_period = ")) {
-            heartbeat = query.replaceFirst(".*_heartbeat_period = ([0-9.]+).*", "$1");
         } else if (query.startsWith("change ")) {
+            if (query.contains("_heartbeat_period = ")) {
+                heartbeat = query.replaceFirst(".*_heartbeat_period = ([0-9.]+).*", "$1");
+            }
             Matcher port = PORT.matcher(query);
             if (port.find()) {
                 source = Integer.parseInt(port.group(1));

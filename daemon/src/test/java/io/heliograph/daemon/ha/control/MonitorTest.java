@@ -81,7 +81,8 @@ class MonitorTest {
                     server,
                     each,
                     Membership.knownFromLog(cluster()),
-                    new Moment(nanos - Duration.ofMillis(each.ageMillis()).toNanos())));
+                    new Moment(nanos - Duration.ofMillis(each.ageMillis()).toNanos()),
+                    new Moment(nanos)));
             roundAfter(500);
         }
     }

@@ -163,7 +163,8 @@ class DecisionTableTest {
                             isWritable,
                             null,
                             false,
-                            false)));
+                            false,
+                            0)));
         }
         return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of(), Map.of());
     }

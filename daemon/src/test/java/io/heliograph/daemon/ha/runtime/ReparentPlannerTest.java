@@ -444,7 +444,7 @@ class ReparentPlannerTest {
                                 .hasSize(3)
                                 .contains(
                                         two.address()
-                                                + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 2, master_connect_retry = 1"));
+                                                + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 0.25, master_connect_retry = 1"));
         assertThat(statements).anyMatch(sql -> sql.endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1"));
         assertThat(cluster().policy().semiSync().servers()).hasSize(3);
         assertThat(cluster().roles().isProtected()).isTrue();
@@ -486,7 +486,7 @@ class ReparentPlannerTest {
 
         await().atMost(SOON).until(() -> hasFailed.get() && two.io.equals("Yes") && two.sql.equals("Yes"));
         assertThat(two.heartbeat).isEqualTo("30.000");
-        await().atMost(SOON.multipliedBy(2)).until(() -> two.heartbeat.equals("2"));
+        await().atMost(SOON.multipliedBy(2)).until(() -> two.heartbeat.equals("0.25"));
     }
 
     /** The new master could not get the last writes from there. */

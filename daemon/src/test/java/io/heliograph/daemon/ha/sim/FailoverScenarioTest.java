@@ -43,8 +43,7 @@ class FailoverScenarioTest extends Scenario {
     void when_the_master_hangs_for_a_moment_then_it_stays() {
         start(Setup.semiSync(MARIADB, 3));
         db1.freeze();
-        sim.after(3_500, db1::thaw);
-
+        sim.after(2_900, db1::thaw);
         sim.expectAlways("nothing starts", 15_000, () -> sim.cluster().reparentOrNull() == null);
     }
 
@@ -779,7 +778,7 @@ class FailoverScenarioTest extends Scenario {
     /** It was promoted by hand long ago, without resetting its replication. */
     @Test
     void when_the_old_master_returns_writable_with_a_stale_source_then_it_is_fenced() {
-        start(Setup.asynchronous(MARIADB, 3));
+        start(Setup.asynchronous(MARIADB, 3).stallTimeout(60_000));
         db1.changeSource(last);
         db1.freeze();
         sim.run(5_000);

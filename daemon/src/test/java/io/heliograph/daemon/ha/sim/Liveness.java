@@ -97,7 +97,10 @@ final class Liveness {
     }
 
     private long delayMillis() {
-        return sim.setup.timing.delayMillis() - FailoverPolicy.Timing.DEFAULT.delayMillis();
+        FailoverPolicy.Timing usual = FailoverPolicy.Timing.DEFAULT;
+        return Math.max(
+                sim.setup.timing.delayMillis() - usual.delayMillis(),
+                sim.setup.timing.effectiveStallTimeoutMillis() - usual.effectiveStallTimeoutMillis());
     }
 
     private long hookMillis() {

@@ -39,6 +39,10 @@ final class RandomHistory {
         random = new SplittableRandom(seed).split();
         Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
         setup.hasDeclaredNodes = seed % 4 != 0;
+        setup.showsHeartbeats = seed % 5 != 0;
+        if (seed % 7 == 3) {
+            setup.stallTimeout(8_000);
+        }
         setup.isStrict = setup.requiredAcks > 0 && oneIn(3);
         setup.isSelfFencing = setup.requiredAcks == 0 && oneIn(2);
         setup.limit = oneIn(5) ? new FailoverLimit(1, 600_000) : FailoverLimit.DEFAULT;

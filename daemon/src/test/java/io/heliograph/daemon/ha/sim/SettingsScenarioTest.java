@@ -80,7 +80,7 @@ class SettingsScenarioTest extends Scenario {
         db1.kill();
         expectNoPromotion(MINUTE);
         sim.operator.configure(
-                each -> each.withPolicy(each.policy().withTiming(new FailoverPolicy.Timing(30_000, HOUR))));
+                each -> each.withPolicy(each.policy().withTiming(new FailoverPolicy.Timing(30_000, 3_000, HOUR))));
         expectFailover();
     }
 

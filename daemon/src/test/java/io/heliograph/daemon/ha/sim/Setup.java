@@ -48,6 +48,10 @@ final class Setup {
 
     boolean isSameDcOnly;
     boolean hasEvents;
+
+    /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
+    boolean showsHeartbeats = true;
+
     /** Whether each node knows its data centre. */
     boolean hasDeclaredNodes = true;
     /** The index of a node without a MySQL login; -1 for none. */
@@ -92,7 +96,12 @@ final class Setup {
     }
 
     Setup timing(long delayMillis, long cooldownMillis) {
-        timing = new FailoverPolicy.Timing(delayMillis, cooldownMillis);
+        timing = new FailoverPolicy.Timing(delayMillis, timing.stallTimeoutMillis(), cooldownMillis);
+        return this;
+    }
+
+    Setup stallTimeout(long millis) {
+        timing = new FailoverPolicy.Timing(timing.delayMillis(), millis, timing.cooldownMillis());
         return this;
     }
 
@@ -220,7 +229,8 @@ final class Setup {
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", strict " + isStrict + ", self-fencing " + isSelfFencing + ", rebuild " + canRebuild
                 + ", auto-rebuild " + isAutoRebuild + ", limit " + limit.count()
-                + ", defaults " + hasDefaults + ", events " + hasEvents + ", truncates "
+                + ", shows heartbeats " + showsHeartbeats + ", defaults " + hasDefaults + ", events " + hasEvents
+                + ", truncates "
                 + truncatesOnRestart + ", blank after " + blankAfter
                 + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "
                 + unmonitored

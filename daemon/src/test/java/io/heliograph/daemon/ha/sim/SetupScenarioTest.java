@@ -38,7 +38,7 @@ class SetupScenarioTest extends Scenario {
     }
 
     private static boolean hasShortTimeouts(SimServer replica) {
-        return replica.isReplicating() && !replica.status().hasSlowTimeouts() && replica.heartbeatSeconds() == 2;
+        return replica.isReplicating() && !replica.status().hasSlowTimeouts() && replica.heartbeatSeconds() == 0.25;
     }
 
     private void expectReady(long millis) {

@@ -202,7 +202,7 @@ public final class SimExecution<T> {
             }
             server.changeSource(source);
             server.setConnectRetry(1_000);
-            server.setHeartbeat(setsTimeout ? server.netTimeoutSeconds() / 2 : server.heartbeatSeconds());
+            server.setHeartbeat(ServerStatus.HEARTBEAT_SECONDS);
         });
         if (repoint.startsReceiver() || repoint.startsApplier()) {
             add("start replica", () -> startThreads(repoint.startsReceiver(), repoint.startsApplier()));
@@ -244,9 +244,9 @@ public final class SimExecution<T> {
             add("stop replica", server::stopReplication);
         }
         add("set the variables", () -> setVariables(replica.acks(), replica.setsTimeouts()));
-        if (replica.setsTimeouts() && server.status().needsTimeoutOptions()) {
+        if (replica.setsTimeouts() && (server.status().needsTimeoutOptions() || !server.isMariaDb())) {
             add("set the timeouts", () -> {
-                server.setHeartbeat(server.netTimeoutSeconds() / 2);
+                server.setHeartbeat(ServerStatus.HEARTBEAT_SECONDS);
                 server.setConnectRetry(1_000);
             });
         }

@@ -100,7 +100,7 @@ final class SimOperator {
                 monitored,
                 setup.isAutomatic ? automatic() : FailoverPolicy.manual(addresses(setup.noPromote::contains)),
                 new Placement(dataCentres, List.of(), setup.isSameDcOnly));
-        sim.log.commit(null, new Command.AddCluster(setMaster(master)));
+        sim.log.commit(null, new Command.AddCluster(setMaster(master), null));
         sim.log.commit(null, new Command.ConfigureCluster(ALIAS, master, null, settings));
     }
 

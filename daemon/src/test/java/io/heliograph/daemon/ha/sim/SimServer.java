@@ -126,6 +126,9 @@ public final class SimServer {
     /** Whether its source options have an earlier password of the replication user. */
     boolean hasOldPassword;
 
+    /** Whether the monitoring user may read MySQL's heartbeats. */
+    boolean showsHeartbeats = true;
+
     /** When a leader last looked for writers to disconnect from it; 0 for never. */
     long writersDisconnectedAt;
 
@@ -184,7 +187,9 @@ public final class SimServer {
     private boolean isReceiverSemiSync;
     private int netTimeoutSeconds = 4;
     private boolean hasDefaultsAtStart;
-    private int heartbeatSeconds = 2;
+    private double heartbeatSeconds = ServerStatus.HEARTBEAT_SECONDS;
+    private long heartbeats;
+    private long lastHeartbeat;
     private long sourceRun;
     private String sourceId = "";
     private int sourcePosition;
@@ -402,6 +407,13 @@ public final class SimServer {
             lastHeard = now;
             timeline = from.timeline;
             readBinlog(from);
+            // a source sends heartbeats only while it has no event to send, and they do not overtake one
+            if (sourcePosition == from.binlog.size()
+                    && heartbeatSeconds > 0
+                    && now - Math.max(lastHeartbeat, lastReceivedAt) >= heartbeatSeconds * 1000) {
+                heartbeats++;
+                lastHeartbeat = now;
+            }
         }
     }
 
@@ -835,13 +847,13 @@ public final class SimServer {
         settings = null;
     }
 
-    /** Only the status shows it: the model's master is never idle for that long. */
-    void setHeartbeat(int seconds) {
+    /** The model's receiver does not time out between two heartbeats. */
+    void setHeartbeat(double seconds) {
         heartbeatSeconds = seconds;
         settings = null;
     }
 
-    int heartbeatSeconds() {
+    double heartbeatSeconds() {
         return heartbeatSeconds;
     }
 
@@ -1149,23 +1161,28 @@ public final class SimServer {
 
     // ---- status
 
-    /** What a periodic probe reads: {@link #status}, plus the blocked writes. */
+    /** What a periodic probe reads: {@link #status}, plus the blocked writes and MySQL's heartbeats. */
     public ServerStatus probe() {
         long now = servers.now();
         long since = isDiskFull()
                 ? diskFullSince
                 : waiting.isEmpty() ? now : waiting.get(0).transaction.time();
         if (!isWritable || now - Math.max(since, lastCommitTime) < BLOCKED_WRITES_MILLIS) {
-            return status();
+            return status(true);
         }
-        return status().with(new BlockedWrites(
-                isDiskFull() ? BlockedWrites.Cause.FULL_DISK : BlockedWrites.Cause.SEMI_SYNC_ACK,
-                Math.max(1, waiting.size()),
-                (int) ((now - since) / 1000)));
+        return status(true)
+                .with(new BlockedWrites(
+                        isDiskFull() ? BlockedWrites.Cause.FULL_DISK : BlockedWrites.Cause.SEMI_SYNC_ACK,
+                        Math.max(1, waiting.size()),
+                        (int) ((now - since) / 1000)));
     }
 
     /** What a query on an open connection reads, whatever the {@link #state}. */
     public ServerStatus status() {
+        return status(false);
+    }
+
+    private ServerStatus status(boolean isProbe) {
         List<String> promotionBlockers = new ArrayList<>();
         if (source != null && delayMillis > 0) {
             promotionBlockers.add("is a delayed replica (SQL_Delay)");
@@ -1200,7 +1217,7 @@ public final class SimServer {
                         promotionBlockers,
                         List.of(),
                         null,
-                        settings())
+                        settings(isProbe))
                 .withFailoverWarnings();
     }
 
@@ -1296,7 +1313,7 @@ public final class SimServer {
         return GtidSet.upTo(origins);
     }
 
-    private Map<String, String> settings() {
+    private Map<String, String> settings(boolean isProbe) {
         boolean isFallenBack = !waitsForAcks || hasFallenBack;
         List<Object> now = List.of(
                 semiSyncReplicas(0),
@@ -1332,9 +1349,7 @@ public final class SimServer {
                 settings.put(ServerStatus.DELAY, Long.toString(delayMillis / 1000));
                 settings.put(ServerStatus.APPLIER_ERROR, applierError.isEmpty() ? "0" : "1062");
             }
-            if (isMariaDb) {
-                settings.put(ServerStatus.HEARTBEAT_PERIOD, heartbeatSeconds + ".000");
-            } else {
+            if (!isMariaDb) {
                 settings.put("gtid_mode", hasGtids ? "ON" : "OFF");
                 settings.put(master + "wait_for_replica_count", Integer.toString(requiredAcks));
             }
@@ -1342,6 +1357,15 @@ public final class SimServer {
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         connectionLimit.addTo(all);
+        if (source != null && (isMariaDb || (isProbe && showsHeartbeats))) {
+            all.put(ServerStatus.HEARTBEAT_PERIOD, Double.toString(heartbeatSeconds));
+            all.put(ServerStatus.HEARTBEATS, Long.toString(heartbeats));
+        }
+        if (receiver == Receiver.CONNECTED) {
+            all.put(
+                    ServerStatus.RECEIVER_STATE,
+                    isDiskFull() ? "Queueing source event to the relay log" : "Waiting for source to send event");
+        }
         all.put(ServerStatus.SIGN, sign.comment());
         all.put(ServerStatus.CLOCK, Long.toString(FIRST_RUN * 1000 + servers.now()));
         return all;

@@ -127,6 +127,7 @@ final class Simulation {
                     .setTruncatesOnRestart(setup.truncatesOnRestart);
         }
         servers.setNetwork((one, other) -> network.isConnected(Network.host(one), Network.host(other)));
+        servers.all().forEach(each -> each.showsHeartbeats = setup.showsHeartbeats);
         for (int i = 2; i <= setup.versions.size(); i++) {
             db(i).setSendsAcks(setup.sendsAcks(i) && !setup.hasDefaults);
             db(i).setDelay(setup.delayed.contains(i) ? 3_600_000 : 0);

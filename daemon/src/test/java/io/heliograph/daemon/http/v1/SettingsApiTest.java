@@ -13,6 +13,7 @@ import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +92,20 @@ class SettingsApiTest {
     }
 
     @Test
+    void when_a_cluster_is_added_and_removed_at_once_then_the_addition_succeeds_as_a_whole() {
+        for (int round = 0; round < 100; round++) {
+            CompletableFuture<Reply> removal =
+                    CompletableFuture.supplyAsync(() -> node.client.call("DELETE", ORDERS, ""));
+
+            succeed("PUT", ORDERS, ADD);
+
+            assertThat(removal.join().status()).isIn(200, 404);
+            assertThat(node.state.machine().state().clusters().all())
+                    .allMatch(cluster -> cluster.monitoring().isPresent());
+        }
+    }
+
+    @Test
     void when_the_settings_of_a_new_cluster_are_invalid_then_it_is_not_registered() {
         for (String fields : List.of(
                 "'servers':['db1:3306']", "'dataCentres':{'db1:3306':'dc1'}", "'servers':['db2:1'],'kind':'oracle'")) {
@@ -111,6 +126,7 @@ class SettingsApiTest {
                     'addServers':['db4:3306']         | 'removeServers':['db4:3306']     | servers
                     'dataCentres':{'db2:3306':'dc2'}  | 'dataCentres':{'db2:3306':null}  | dataCentres
                     'maxDataLoss':'5s'                | 'maxDataLoss':'0s'               | maxDataLoss
+                    'stallTimeout':'20s'              | 'stallTimeout':'default'         | stallTimeout
                     'failoverDelay':'90s'             | 'failoverDelay':'default'        | failoverDelay
                     'cooldown':'0s'                   | 'cooldown':'default'             | cooldown
                     'noPromote':['db3:3306']          | 'noPromote':[]                   | noPromote
@@ -177,6 +193,7 @@ class SettingsApiTest {
                     'maxDataLoss':'1s'                              | the field maxDataLoss should be a time from 3s
                     'maxDataLoss':'x'                               | the field maxDataLoss should be a time from 3s
                     'failoverDelay':'1s'                            | the field failoverDelay should be a time from 1400ms to 10m
+                    'stallTimeout':'2s'                             | the field stallTimeout should be a time from 3s to 10m
                     'failoverDelay':'11m'                           | the field failoverDelay should be a time from 1400ms to 10m
                     'cooldown':'-1h'                                | the field cooldown should be a time from 0s to 30d
                     'monitor':false                                 | cannot be combined
@@ -218,10 +235,10 @@ class SettingsApiTest {
     void when_only_the_timing_changes_then_no_server_is_checked() {
         enableAutoFailover();
         SemiSync semiSync = cluster().policy().semiSync();
-        JsonNode settings = configure("'failoverDelay':'90s','cooldown':'120m'");
+        JsonNode settings = configure("'failoverDelay':'90s','stallTimeout':'2m','cooldown':'120m'");
         assertThat(settings.path("cooldown").asText()).isEqualTo("2h");
         assertThat(cluster().policy().semiSync()).isEqualTo(semiSync);
-        assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 7_200_000));
+        assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 120_000, 7_200_000));
     }
 
     @Test

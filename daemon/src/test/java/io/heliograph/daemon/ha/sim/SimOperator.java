@@ -489,7 +489,11 @@ final class SimOperator {
 
     /** Discards errant transactions only after the product has said that it cannot save them. Returns false if the operator must copy the data. */
     private boolean startRebuild(SimServer server) {
-        String command = "heliograph rebuild " + ALIAS + " " + server.address();
+        // after writes under a duplicate id, a replica can have the master's GTIDs and other data
+        boolean areReplicasDoubtful = sim.safety.hasReusedGtids()
+                && sim.servers.all().stream().anyMatch(each -> each != server && each.hasMoreThan(sim.master()));
+        String command = "heliograph rebuild " + ALIAS + " " + server.address()
+                + (areReplicasDoubtful ? " --donor " + sim.master().address() : "");
         Rebuild last = sim.cluster().roles().of(server.address()).rebuild();
         return run(last != null && last.lastStep().text().endsWith(DISCARD) ? command + DISCARD : command)
                 || (refusal.stream().anyMatch(blocker -> blocker.message().endsWith(DISCARD))

@@ -622,7 +622,7 @@ public final class Candidates {
     }
 
     private Optional<Fault> suspectedErrantFault(HostPort server) {
-        GtidSet suspected = ErrantTransactions.suspected(server, master, view);
+        GtidSet suspected = ErrantTransactions.suspected(server, cluster, view);
         return suspected.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Fault(

@@ -10,7 +10,11 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Finds the transactions by which a MySQL or MariaDB replica differs from the rest of its cluster. */
@@ -97,17 +101,35 @@ public final class ErrantTransactions {
     }
 
     /** As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. */
-    static GtidSet suspected(HostPort server, HostPort master, ClusterView view) {
+    static GtidSet suspected(HostPort server, RegisteredCluster cluster, ClusterView view) {
         GtidSet unique = GtidSet.NONE;
-        Set<HostPort> path = new HashSet<>();
-        for (HostPort at = server;
-                at != null && !at.equals(master) && path.add(at);
-                at = view.get(at).source()) {
-            unique = unique.union(uniqueTo(view.get(at).server().everOriginated(), at, view));
+        for (HostPort origin : withOrigins(server, cluster, view)) {
+            GtidSet own = view.actual(origin).server().everOriginated();
+            for (HostPort other : view.servers().keySet()) {
+                own = own.isEmpty() || withOrigins(other, cluster, view).contains(origin)
+                        ? own
+                        : own.subtract(view.get(other).server().retrieved());
+            }
+            unique = unique.union(own);
         }
         return unique.isEmpty()
                 ? unique
                 : unique.subtract(unique.subtract(view.get(server).server().retrieved()));
+    }
+
+    /** A replica, and the other replicas that it may have its transactions from: its sources, and the donors of their last rebuilds. */
+    private static Set<HostPort> withOrigins(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        Set<HostPort> found = new HashSet<>();
+        Deque<HostPort> next = new ArrayDeque<>(List.of(server));
+        while (!next.isEmpty()) {
+            HostPort at = next.remove();
+            if (!at.equals(cluster.master().address()) && found.add(at)) {
+                Optional.ofNullable(view.get(at).source()).ifPresent(next::add);
+                Optional.ofNullable(cluster.roles().of(at).rebuild())
+                        .ifPresent(rebuild -> next.add(rebuild.plan().donor()));
+            }
+        }
+        return found;
     }
 
     /** The subset of {@code originated} that no server has, apart from {@code server} and its downstream replicas. */

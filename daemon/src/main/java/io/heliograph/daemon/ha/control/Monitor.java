@@ -6,6 +6,7 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
@@ -472,6 +473,12 @@ final class Monitor {
                             : verdict.detail());
         }
         HostPort proposal = verdict.masterOrNull();
+        if (proposal != null && cluster.roles().has(proposal, RoleState.Flag.INCOMPLETE)) {
+            // the state machine would not publish it. After a restore of the group, the rebuild may have finished long
+            // ago
+            return new Verdict(
+                    null, Condition.IDENTITY_CHANGED, RebuildText.incompleteActsAsMaster(proposal), proposal);
+        }
         if (proposal != null && isAboutToBeFenced(cluster, proposal, view)) {
             return new Verdict(
                     null,

@@ -204,4 +204,9 @@ public final class RebuildText {
     public static String failed(HostPort server, boolean isIncomplete, String cause, String advice) {
         return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt") + " (" + cause + "): " + advice;
     }
+
+    public static String incompleteActsAsMaster(HostPort server) {
+        return server
+                + " acts as the master, but is not published, because no rebuild is known to have completed its data";
+    }
 }

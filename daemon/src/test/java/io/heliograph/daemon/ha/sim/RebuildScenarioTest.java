@@ -206,6 +206,53 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_copy_takes_an_errant_transaction_from_its_donor_then_both_servers_show_it_until_they_are_rebuilt() {
+        start(three(MARIADB));
+        sim.rebuilds.copyMillis = 8_000;
+        heliograph("rebuild orders db3:3306 --donor db2:3306");
+        expectErasure(last);
+        db2.writeAsAdmin(transaction -> {});
+        expect(last, Phase.COMPLETED);
+        sim.run(5_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(each -> each.server())
+                .containsExactlyInAnyOrder(db2.address(), last.address());
+
+        List<SimServer.Transaction> errant = db2.missingOn(db1);
+        rebuild(db2);
+        expect(db2, Phase.COMPLETED);
+        sim.run(3_000);
+        assertThat(errant).hasSize(1).matches(unused -> sim.erasures.areSaved(errant));
+        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).startsWith("db3:3306");
+
+        heliograph("rebuild orders db3:3306 --discard-errant");
+        expectErasure(last);
+        expectHealth();
+    }
+
+    @Test
+    void when_a_restored_group_takes_the_master_for_incomplete_then_it_says_so_and_an_acknowledgement_publishes_it() {
+        start(three(MYSQL));
+        rebuild(last);
+        expectErasure(last);
+        byte[] backup = sim.log.backup();
+        expect(last, Phase.COMPLETED);
+        expectHealth();
+        heliograph("switchover orders --candidate db3:3306");
+        expectMaster(last);
+        expectCompletion();
+
+        sim.operator.restore(backup);
+        sim.run(3_000);
+
+        assertThat(messageOf(Condition.IDENTITY_CHANGED)).contains("acknowledge orders --server db3:3306");
+        heliograph("acknowledge orders --server db3:3306");
+        expectMaster(last);
+    }
+
+    @Test
     void when_a_stopped_recipient_is_the_most_distant_server_then_the_hook_starts_at_the_first_attempt() {
         start(three(MARIADB));
         sim.distanceMillis[last.index()] = 30;

@@ -135,19 +135,28 @@ public final class ServerNames {
     /**
      * Whether an ID identifies this server unambiguously. A {@code server_uuid} always does. MariaDB's {@code
      * server_id} is unique only within one replication topology, so the server must report at least as many replicas as
-     * refer to that ID. It is never trusted for the master's own source, which may be in another cluster.
+     * seem to be its own. The ID is never trusted for the master's own source, which may be in another cluster.
      */
     private boolean isIdOf(HostPort server, String id, HostPort replica) {
         if (id.isEmpty() || !id.equals(last.apply(server).id())) {
             return false;
         }
         long replicas = monitoring.servers().stream()
-                .filter(each -> last.apply(each).sources().stream()
-                        .anyMatch(source -> source.isReceiving() && source.id().equals(id)))
+                .filter(each -> last.apply(each).sources().stream().anyMatch(source -> isCountedBy(server, source)))
                 .count();
         return Flavor.ofId(id).hasUniqueId()
                 || (!replica.equals(cluster.master().address())
                         && last.apply(server).replicas() >= Math.max(1, replicas));
+    }
+
+    /**
+     * Whether a channel takes a place in the server's last count of replicas. An unreachable server counted them before
+     * they lost their connections, so their places are not free for a channel to another server with the same ID.
+     */
+    private boolean isCountedBy(HostPort server, Source source) {
+        return source.isReceiving()
+                ? source.id().equals(last.apply(server).id())
+                : isUnreachable.test(server) && server.equals(canonical(addressOf(source)));
     }
 
     /** Matches a PostgreSQL standby to its primary by timeline, for replication over a network that the nodes cannot reach. */

@@ -502,6 +502,22 @@ class AccidentScenarioTest extends OtherToolsScenario {
         }
     }
 
+    /** The master's last count of replicas includes one that has lost its connection since. */
+    @Test
+    void when_a_copy_loses_an_outside_source_with_the_id_of_the_lost_master_then_it_is_not_published() {
+        start(cluster(MARIADB, 3));
+        db(2).setWritable();
+        tools.setIdle(db(2), true);
+        tools.detach(db(3));
+        await(15);
+        db(3).setOutsideSource(db(1).id());
+        await(5);
+        db(1).powerOff();
+        await(15);
+        db(3).setOutsideSource("");
+        expectPublished(db(1));
+    }
+
     @Test
     void when_the_master_only_replicates_from_another_cluster_then_it_is_a_standby_cluster() {
         start(cluster(MARIADB, 3));

@@ -25,6 +25,23 @@ class DetectionScenarioTest extends OtherToolsScenario {
         expectPublished(db(2));
     }
 
+    /** For example, it was moved to another host with a snapshot of its volume. */
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB})
+    void when_a_promoted_server_is_restored_with_all_its_transactions_then_it_is_published(String version) {
+        start(cluster(version, 3));
+        loseMaster();
+        tools.promote(db(2));
+        await(5);
+        db(2).kill();
+        await(5);
+        tools.restore(db(2), db(2).backUp());
+        await(5);
+        assertThat(sim.master()).isEqualTo(db(1));
+        tools.repoint(db(3), db(2));
+        expectPublished(db(2));
+    }
+
     /** For example, it swaps until the OOM killer ends it. */
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})

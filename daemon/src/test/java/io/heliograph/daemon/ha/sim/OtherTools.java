@@ -132,10 +132,13 @@ final class OtherTools {
         }
     }
 
-    /** Starts a server with other data: writable, and without a source. */
+    /** Starts a server from a backup: writable, and without a source. It loses nothing if the backup is up to date. */
     void restore(SimServer server, Backup backup) {
         sim.trace(server + " starts with " + backup.binlog().size() + " transactions");
-        promotions.onDataLost(server);
+        Backup before = server.backUp();
+        if (!backup.binlog().equals(before.binlog()) || backup.timeline() != before.timeline()) {
+            promotions.onDataLost(server);
+        }
         server.restore(backup);
         server.setWritable();
     }

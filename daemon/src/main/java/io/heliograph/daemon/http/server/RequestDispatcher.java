@@ -29,6 +29,7 @@ import java.util.function.IntConsumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpStream;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.handler.ErrorHandler;
@@ -135,6 +136,7 @@ public final class RequestDispatcher extends Handler.Abstract {
         // a request may wait for a commit longer than Jetty's idle timeout; bodies have a timeout of their own
         request.addIdleTimeoutListener(timeout -> false);
         Connection connection = request.getConnectionMetaData().getConnection();
+        request.addHttpStreamWrapper(stream -> closingOnCancel(stream, connection));
         slowClients.handling(connection);
         // idle() comes first: the connection's next request may start as soon as Jetty's callback completes
         Callback completed =
@@ -166,6 +168,23 @@ public final class RequestDispatcher extends Handler.Abstract {
                         failure == null ? result : problem(request, failure),
                         changesState));
         return true;
+    }
+
+    /**
+     * Cancels a write by closing its connection, which is unusable afterwards anyway. Jetty (12.1.15, 12.1.16) waits
+     * instead until the write has released its buffer, and waits forever if the write has just failed: in {@code
+     * HttpConnection.SendCallback.cancel}, for example while the server stops. No response reuses a buffer.
+     */
+    private static HttpStream closingOnCancel(HttpStream stream, Connection connection) {
+        return new HttpStream.Wrapper(stream) {
+            @Override
+            public Runnable cancelSend(Throwable cause, Callback callback) {
+                return () -> {
+                    connection.getEndPoint().close(cause);
+                    callback.failed(cause);
+                };
+            }
+        };
     }
 
     private Router.Match findRoute(Request request) {

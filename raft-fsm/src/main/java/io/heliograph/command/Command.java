@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,8 @@ public sealed interface Command {
         RELEASE_FAILOVERS(50, ReleaseFailovers.class),
         RECORD_LOSS(51, RecordLoss.class),
         BEGIN_REBUILD(52, BeginRebuild.class),
-        ABORT_REBUILD(53, AbortRebuild.class);
+        ABORT_REBUILD(53, AbortRebuild.class),
+        BATCH(54, Batch.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -203,9 +205,10 @@ public sealed interface Command {
     /**
      * Adds to an entry of the history what its failover has really lost.
      *
+     * @param alias of that entry, which is the cluster's at that time
      * @param revision of that entry; changes nothing if the history no longer has it
      */
-    record RecordLoss(long revision, MeasuredLoss loss) implements Command {}
+    record RecordLoss(String alias, long revision, MeasuredLoss loss) implements Command {}
 
     /**
      * Names the only server that may be made writable, and publishes it. Naming the old master aborts the reparent.
@@ -420,16 +423,61 @@ public sealed interface Command {
      * A command together with its caller.
      *
      * @param by caller, for the history; 1 to {@value #MAX_BY} characters
-     * @param command any other command
+     * @param command any other command, except a {@link Batch}
      */
     record Attributed(String by, Command command) implements Command {
         public Attributed {
             if (by.isEmpty() || by.length() > MAX_BY) {
                 throw new IllegalArgumentException("a caller has 1 to " + MAX_BY + " characters, not " + by.length());
             }
-            if (command instanceof Attributed) {
-                throw new IllegalArgumentException("attributed commands are not nested");
+            if (command instanceof Attributed || command instanceof Batch) {
+                throw new IllegalArgumentException("batches and attributed commands are not nested");
             }
+        }
+    }
+
+    /**
+     * Commands of different clusters in one log entry. They are applied in order, and each is accepted or rejected on its own. They share the entry's index,
+     * and so their revision; that is why no cluster may have two.
+     *
+     * @param commands 1 to {@value #MAX_COMMANDS}, each with a different {@link #aliasOf alias}
+     */
+    record Batch(List<Command> commands) implements Command {
+
+        public static final int MAX_COMMANDS = 100;
+
+        public Batch {
+            commands = List.copyOf(commands);
+            long clusters = commands.stream()
+                    .flatMap(command -> aliasOf(command).stream())
+                    .distinct()
+                    .count();
+            if (clusters != commands.size() || clusters == 0 || clusters > MAX_COMMANDS) {
+                throw new IllegalArgumentException(
+                        "a batch has one command each for 1 to " + MAX_COMMANDS + " clusters");
+            }
+        }
+
+        /** The one cluster that a command changes; empty for a command that needs an entry of its own. */
+        public static Optional<String> aliasOf(Command command) {
+            return Optional.ofNullable(
+                    switch (command.type()) {
+                        case ADD_CLUSTER -> ((AddCluster) command).command().alias();
+                        case DECLARE_CLUSTER -> ((DeclareCluster) command).alias();
+                        case CONFIGURE_CLUSTER -> ((ConfigureCluster) command).alias();
+                        case SET_KNOWN -> ((SetKnown) command).alias();
+                        case SET_DETECTED_MASTER -> ((SetDetectedMaster) command)
+                                .command()
+                                .alias();
+                        case BLANK_MASTER -> ((BlankMaster) command).alias();
+                        case BEGIN_REPARENT -> ((BeginReparent) command).alias();
+                        case PROMOTE_MASTER -> ((PromoteMaster) command)
+                                .command()
+                                .alias();
+                        case ADVANCE_REPARENT -> ((AdvanceReparent) command).alias();
+                        case SET_ROLE_STATE -> ((SetRoleState) command).alias();
+                        default -> null;
+                    });
         }
     }
 

@@ -8,6 +8,7 @@ import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
+import io.heliograph.command.Command.Batch;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginRebuild;
 import io.heliograph.command.Command.BeginReparent;
@@ -131,6 +132,7 @@ public final class CommandCodec {
                 out.writeLong(((ReleaseFailovers) command).decidedAt());
             }
             case RECORD_LOSS -> {
+                BinaryFormat.writeString(out, ((RecordLoss) command).alias());
                 out.writeLong(((RecordLoss) command).revision());
                 BinaryFormat.writeLoss(out, ((RecordLoss) command).loss());
             }
@@ -202,6 +204,7 @@ public final class CommandCodec {
                 BinaryFormat.writeString(out, ((Attributed) command).by());
                 writeBody(out, ((Attributed) command).command());
             }
+            case BATCH -> BinaryFormat.writeList(out, ((Batch) command).commands(), CommandCodec::writeBody);
         }
     }
 
@@ -274,7 +277,7 @@ public final class CommandCodec {
                     in.readLong(),
                     in.readBoolean() ? new FailoverLimit(in.readInt(), in.readLong()) : null);
             case RELEASE_FAILOVERS -> new ReleaseFailovers(BinaryFormat.readStrings(in), in.readLong());
-            case RECORD_LOSS -> new RecordLoss(in.readLong(), BinaryFormat.readLoss(in));
+            case RECORD_LOSS -> new RecordLoss(BinaryFormat.readString(in), in.readLong(), BinaryFormat.readLoss(in));
             case PROMOTE_MASTER -> new PromoteMaster(
                     in.readLong(),
                     readSetMaster(in),
@@ -312,18 +315,18 @@ public final class CommandCodec {
                     in.readLong(),
                     in.readLong(),
                     BinaryFormat.readString(in));
-            case ATTRIBUTED -> readAttributed(in);
+            case ATTRIBUTED -> new Attributed(BinaryFormat.readString(in), readNested(in));
+            case BATCH -> new Batch(BinaryFormat.readList(in, CommandCodec::readNested));
         };
     }
 
     /** Checks the type before it decodes the command, because deep nesting would overflow the stack. */
-    private static Attributed readAttributed(DataInputStream in) throws IOException {
-        String by = BinaryFormat.readString(in);
+    private static Command readNested(DataInputStream in) throws IOException {
         int wireId = in.readUnsignedByte();
-        if (wireId == Command.Type.ATTRIBUTED.wireId()) {
-            throw new IOException("attributed commands are not nested");
+        if (wireId == Command.Type.ATTRIBUTED.wireId() || wireId == Command.Type.BATCH.wireId()) {
+            throw new IOException("batches and attributed commands are not nested");
         }
-        return new Attributed(by, readBody(in, wireId));
+        return readBody(in, wireId);
     }
 
     private static void writeSetAlias(DataOutputStream out, SetAlias command) throws IOException {

@@ -29,6 +29,9 @@ public final class ClusterRegistry {
     private static final String MASTER = "master ";
 
     private final NavigableMap<String, RegisteredCluster> byAlias = new ConcurrentSkipListMap<>();
+    /** The same, unsorted: the controller looks a cluster up several times for each probe. */
+    private final Map<String, RegisteredCluster> lookup = new ConcurrentHashMap<>();
+
     /** A separate index, because the monitors iterate over it ten times a second. */
     private final NavigableMap<String, RegisteredCluster> monitored = new ConcurrentSkipListMap<>();
 
@@ -45,7 +48,7 @@ public final class ClusterRegistry {
     private final PartsHash<RegisteredCluster> hash = new PartsHash<>(SnapshotCodec::writeCluster);
 
     public Optional<RegisteredCluster> get(String alias) {
-        return Optional.ofNullable(byAlias.get(alias));
+        return Optional.ofNullable(lookup.get(alias));
     }
 
     /** Returns the cluster with this head key. */
@@ -193,6 +196,7 @@ public final class ClusterRegistry {
     }
 
     void put(RegisteredCluster cluster) {
+        lookup.put(cluster.alias(), cluster);
         updateIndexes(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
         waiting.remove(cluster.alias());
         putIf(cluster.monitoring().isPresent(), monitored, cluster);
@@ -209,6 +213,7 @@ public final class ClusterRegistry {
     }
 
     void remove(String alias) {
+        lookup.remove(alias);
         updateIndexes(alias, byAlias.remove(alias), null);
         waiting.remove(alias);
         monitored.remove(alias);

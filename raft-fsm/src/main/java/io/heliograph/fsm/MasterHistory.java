@@ -1,10 +1,13 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last {@value #CAPACITY} master changes of all clusters.
@@ -20,40 +23,73 @@ public final class MasterHistory {
 
     private volatile List<MasterChange> history = List.of();
 
-    /** Returns all, oldest first; immutable. */
+    /** An index of {@code all}, which {@link #of} builds when it is first needed. */
+    private record Index(List<MasterChange> all, Map<String, List<MasterChange>> byAlias) {}
+
+    private volatile Index index = new Index(history, Map.of());
+
+    /** The history with the changes of the log entry that is being applied; null if that has none. */
+    private @Nullable List<MasterChange> draft;
+
+    /** Returns all, oldest first; immutable. The changes of one log entry share a revision, and appear together. */
     public List<MasterChange> all() {
         return history;
     }
 
+    /** Returns those of one cluster, oldest first; immutable. */
+    @SuppressWarnings("ReferenceEquality") // each change makes a new list
+    public List<MasterChange> of(String alias) {
+        List<MasterChange> all = history;
+        Index current = index;
+        if (current.all() != all) {
+            current = new Index(
+                    all,
+                    all.stream().collect(Collectors.groupingBy(MasterChange::alias, Collectors.toUnmodifiableList())));
+            index = current;
+        }
+        return current.byAlias().getOrDefault(alias, List.of());
+    }
+
     /** Copies the timeline of a reparent to its entry, if it has changed the master. */
     void update(String alias, Reparent reparent) {
-        List<MasterChange> next = new ArrayList<>(history);
+        List<MasterChange> next = draft();
         for (int i = next.size() - 1; i >= 0 && next.get(i).revision().index() > reparent.id(); i--) {
             // any other change of this cluster's master would have ended the reparent
             if (next.get(i).alias().equals(alias) && next.get(i).to().equals(reparent.to())) {
                 next.set(i, next.get(i).with(reparent.timeline()));
-                set(next);
                 return;
             }
         }
     }
 
     /** Returns whether that has changed an entry. */
-    boolean recordLoss(long revision, MeasuredLoss loss) {
+    boolean recordLoss(RecordLoss command) {
         List<MasterChange> before = history;
         history = before.stream()
-                .map(each -> each.revision().value() == revision ? each.with(loss) : each)
+                .map(each -> each.revision().value() == command.revision()
+                                && each.alias().equals(command.alias())
+                        ? each.with(command.loss())
+                        : each)
                 .toList();
         return !history.equals(before);
     }
 
     void add(MasterChange change) {
-        List<MasterChange> next = new ArrayList<>(history);
-        next.add(change);
-        set(next.subList(Math.max(0, next.size() - CAPACITY), next.size()));
+        draft().add(change);
     }
 
-    private void set(List<MasterChange> next) {
+    private List<MasterChange> draft() {
+        draft = draft == null ? new ArrayList<>(history) : draft;
+        return draft;
+    }
+
+    /** Shows the changes of a log entry or a snapshot to the readers. */
+    void flush() {
+        if (draft == null) {
+            return;
+        }
+        List<MasterChange> next = draft.subList(Math.max(0, draft.size() - CAPACITY), draft.size());
+        draft = null;
         int chars = 0;
         for (int i = next.size() - 1; i >= 0; i--) {
             for (Step step : next.get(i).timeline()) {

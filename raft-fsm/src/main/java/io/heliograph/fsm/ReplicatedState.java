@@ -149,6 +149,7 @@ public final class ReplicatedState {
     }
 
     void applied(long index) {
+        history.flush();
         lastIndex = index;
     }
 }

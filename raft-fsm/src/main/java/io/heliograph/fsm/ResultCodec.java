@@ -10,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 
 /** Binary format of results, from the state machine to the caller on the same node. Never stored. */
 public final class ResultCodec {
@@ -21,6 +22,30 @@ public final class ResultCodec {
 
     public static byte[] encode(CommandResult result) {
         return BinaryFormat.encode(result, ResultCodec::write);
+    }
+
+    /** Joins the encoded results of the commands of a batch. */
+    static byte[] join(List<byte[]> results) {
+        return BinaryFormat.encode(
+                results,
+                (out, all) -> BinaryFormat.writeList(out, all, (same, result) -> {
+                    out.writeInt(result.length);
+                    out.write(result);
+                }));
+    }
+
+    /**
+     * Splits the result of a batch into those of its commands, in their order, each for {@link #decode}.
+     *
+     * @throws UncheckedIOException if the bytes end early
+     */
+    public static List<byte[]> split(byte[] bytes) {
+        try {
+            return BinaryFormat.readList(
+                    new DataInputStream(new ByteArrayInputStream(bytes)), in -> in.readNBytes(in.readInt()));
+        } catch (IOException e) {
+            throw new UncheckedIOException("damaged results of " + bytes.length + " bytes", e);
+        }
     }
 
     private static void write(DataOutputStream out, CommandResult result) throws IOException {

@@ -144,6 +144,7 @@ final class SnapshotCodec {
         BinaryFormat.readList(in, SnapshotCodec::readSet).forEach(state.desired()::put);
         BinaryFormat.readList(in, SnapshotCodec::readCluster).forEach(state.clusters()::put);
         BinaryFormat.readList(in, SnapshotCodec::readChange).forEach(state.history()::add);
+        state.history().flush();
         state.setTokens(readTokens(in));
         state.setNotified(in.readLong());
         state.setPausedUntil(in.readLong());

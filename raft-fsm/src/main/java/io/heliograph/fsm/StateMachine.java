@@ -67,6 +67,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -113,6 +114,12 @@ public final class StateMachine {
     private final SnapshotCodec snapshots;
     private final StateListener listener;
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
+    /** The write sets of the new masters in the entry that is being applied. Delivery learns of them last, because it looks them up in the history. */
+    private final List<String> publishedHeads = new ArrayList<>();
+
+    /** The indexes in the revisions of those among them that have replaced another master. */
+    private final Set<Long> masterChanges = new TreeSet<>();
+
     private final StateDigest digest = new StateDigest();
     private volatile ReplicatedState state = new ReplicatedState(ReplicatedState.FIRST_EPOCH, 0);
 
@@ -150,7 +157,7 @@ public final class StateMachine {
      *
      * @param index log index, higher than that of the previous command
      * @param bytes command in the format of {@link CommandCodec}
-     * @return result in the format of {@link ResultCodec}
+     * @return result in the format of {@link ResultCodec}; for a {@link Command.Batch}, see {@link ResultCodec#split}
      * @throws io.heliograph.command.UndecodableCommandException if the bytes are not a known command
      */
     public synchronized byte[] apply(long index, byte[] bytes) {
@@ -160,15 +167,29 @@ public final class StateMachine {
                     "command " + index + " was applied already, the last one is " + now.lastIndex());
         }
         Command decoded = CommandCodec.decode(bytes);
-        Command command = decoded instanceof Attributed attributed ? attributed.command() : decoded;
-        CommandResult result =
-                decide(now, index, command, decoded instanceof Attributed attributed ? attributed.by() : "");
+        String by = decoded instanceof Attributed attributed ? attributed.by() : "";
+        List<Command> commands = decoded instanceof Command.Batch batch
+                ? batch.commands()
+                : List.of(decoded instanceof Attributed attributed ? attributed.command() : decoded);
+        List<byte[]> results = new ArrayList<>();
+        boolean isConfigured = false;
+        for (Command command : commands) {
+            CommandResult result = decide(now, index, command, by);
+            isConfigured |= result instanceof Done done && done.changed() && CONFIGURING.contains(command.type());
+            results.add(ResultCodec.encode(result));
+        }
         now.applied(index);
-        if (result instanceof Done done && done.changed() && CONFIGURING.contains(command.type())) {
+        if (!publishedHeads.isEmpty()) {
+            listener.changed(List.copyOf(publishedHeads));
+            publishedHeads.clear();
+        }
+        masterChanges.forEach(listener::masterChanged);
+        masterChanges.clear();
+        if (isConfigured) {
             listener.configurationChanged(index);
         }
         changeListeners.forEach(Runnable::run);
-        return ResultCodec.encode(result);
+        return decoded instanceof Command.Batch ? ResultCodec.join(results) : results.get(0);
     }
 
     /**
@@ -206,8 +227,7 @@ public final class StateMachine {
             case REJOIN -> rejoin(now, (Rejoin) command);
             case DECLARE_STOPPED -> declareStopped(now, (DeclareStopped) command);
             case RELEASE_FAILOVERS -> release(now, (ReleaseFailovers) command);
-            case RECORD_LOSS -> withoutKeys(
-                    now.history().recordLoss(((RecordLoss) command).revision(), ((RecordLoss) command).loss()));
+            case RECORD_LOSS -> withoutKeys(now.history().recordLoss((RecordLoss) command));
             case PAUSE -> pause(now, (Pause) command);
             case SUBMIT_MASTERS -> submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> remove(
@@ -227,7 +247,7 @@ public final class StateMachine {
                 yield withoutKeys(true);
             }
             case RAISE_LEVEL -> raiseLevel(now, (RaiseLevel) command);
-            case ATTRIBUTED -> throw new IllegalStateException("attributed commands are not nested");
+            case ATTRIBUTED, BATCH -> throw new IllegalStateException(command.type() + " is not nested");
         };
     }
 
@@ -985,10 +1005,9 @@ public final class StateMachine {
                             reparent == null ? List.of() : reparent.timeline(),
                             null));
         }
-        // after adding the history entry, because delivery looks it up
-        listener.changed(heads);
+        publishedHeads.addAll(heads);
         if (isChange) {
-            listener.masterChanged(revision.index());
+            masterChanges.add(revision.index());
         }
         return new Done(revision, true, set.entries());
     }
@@ -1301,6 +1320,9 @@ public final class StateMachine {
 
         next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
         amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
+        next.history().flush();
+        publishedHeads.clear();
+        masterChanges.clear();
         next.markRestored(); // again, because RaiseEpoch resets it
         return snapshots.encode(next);
     }

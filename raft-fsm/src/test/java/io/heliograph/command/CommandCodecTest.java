@@ -81,7 +81,8 @@ class CommandCodecTest {
                         "RELEASE_FAILOVERS=50",
                         "RECORD_LOSS=51",
                         "BEGIN_REBUILD=52",
-                        "ABORT_REBUILD=53");
+                        "ABORT_REBUILD=53",
+                        "BATCH=54");
     }
 
     static Stream<String> examples() {

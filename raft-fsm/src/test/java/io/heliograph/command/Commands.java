@@ -179,7 +179,7 @@ final class Commands {
                 new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
         examples.put(
                 "command-record-loss",
-                new Command.RecordLoss(1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
+                new Command.RecordLoss("orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
         examples.put(
                 "command-promote-master",
                 new PromoteMaster(
@@ -200,6 +200,9 @@ final class Commands {
         examples.put(
                 "command-pause",
                 new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
+        examples.put(
+                "command-batch",
+                new Command.Batch(List.of(new Command.DeclareCluster("users"), new BlankMaster("orders", 7, 9))));
         examples.put("command-attributed", new Attributed("alice, token", new RemoveCluster("orders")));
         return examples;
     }
@@ -233,6 +236,16 @@ final class Commands {
                                 Arbitraries.of(List.copyOf(plain().values()))
                                         .flatMap(type -> type.map(command -> (Command) command)))
                         .as(Attributed::new));
+        types.put(
+                Command.Batch.class,
+                Arbitraries.of(List.copyOf(plain().values()))
+                        .flatMap(type -> type.map(command -> (Command) command))
+                        .filter(command -> Command.Batch.aliasOf(command).isPresent())
+                        .list()
+                        .uniqueElements(Command.Batch::aliasOf)
+                        .ofMinSize(1)
+                        .ofMaxSize(3)
+                        .map(Command.Batch::new));
         return types;
     }
 
@@ -328,7 +341,7 @@ final class Commands {
                         Command.RecordLoss.class,
                         Combinators.combine(Arbitraries.longs(), names())
                                 .as((number, gtids) -> new Command.RecordLoss(
-                                        number, new MeasuredLoss(gtids, number, number % 2 == 0)))),
+                                        gtids, number, new MeasuredLoss(gtids, number, number % 2 == 0)))),
                 Map.entry(Command.DeclareCluster.class, names().map(Command.DeclareCluster::new)),
                 Map.entry(
                         Command.BeginRebuild.class,

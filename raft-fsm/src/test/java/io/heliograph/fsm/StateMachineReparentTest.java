@@ -751,7 +751,7 @@ class StateMachineReparentTest {
         runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
         MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true);
 
-        m.done(new Command.RecordLoss(cluster().revision().value(), loss));
+        m.done(new Command.RecordLoss("orders", cluster().revision().value(), loss));
         advance(Phase.DONE);
         m.machine.restore(m.machine.snapshot());
 

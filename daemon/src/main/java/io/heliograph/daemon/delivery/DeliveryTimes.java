@@ -8,7 +8,7 @@ import io.heliograph.kv.Revision;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -27,7 +27,7 @@ import java.util.function.Supplier;
  */
 final class DeliveryTimes {
 
-    private record Pending(String head, long decidedAt) {}
+    private record Pending(Revision revision, String head, long decidedAt) {}
 
     static final Instant UNKNOWN = Instant.EPOCH;
 
@@ -35,10 +35,10 @@ final class DeliveryTimes {
     private final String prefix;
     private final InstantSource clock;
     private final Consumer<Duration> arrived;
-    /** Delivery time by revision of the change. */
+    /** Delivery time by revision of the change. The changes of one log entry share it, and the time of the last one. */
     private final NavigableMap<Revision, Instant> times = new TreeMap<>();
-    /** Changes that the store is not known to hold, by revision. */
-    private final Map<Revision, Pending> pending = new HashMap<>();
+    /** Changes that the store is not known to hold. */
+    private final List<Pending> pending = new ArrayList<>();
 
     private List<MasterChange> seen = List.of();
     /** Newest change of master when delivery began. Its delivery time and those of older changes are unknown. */
@@ -68,19 +68,20 @@ final class DeliveryTimes {
             return;
         }
         Instant now = clock.instant();
-        pending.entrySet().removeIf(change -> {
-            boolean isDelivered = isHeld.test(change.getValue().head(), change.getKey());
-            boolean isNew = change.getKey().isNewerThan(before);
+        pending.removeIf(change -> {
+            boolean isDelivered = isHeld.test(change.head(), change.revision());
+            boolean isNew = change.revision().isNewerThan(before);
             if (isDelivered) {
-                times.put(change.getKey(), isNew ? now : UNKNOWN);
+                times.put(change.revision(), isNew ? now : UNKNOWN);
             }
             if (isDelivered && isNew) {
                 // decidedAt is from the leader's clock, which may be ahead
-                long millis = now.toEpochMilli() - change.getValue().decidedAt();
+                long millis = now.toEpochMilli() - change.decidedAt();
                 arrived.accept(Duration.ofMillis(Math.max(0, millis)));
             }
             return isDelivered;
         });
+        pending.forEach(change -> times.remove(change.revision()));
     }
 
     /** Adds new changes of master, and removes those that left the history. Call it when delivery begins. */
@@ -98,19 +99,18 @@ final class DeliveryTimes {
                 seen.isEmpty() ? Revision.NONE : seen.get(seen.size() - 1).revision();
         for (int i = all.size() - 1; i >= 0 && all.get(i).revision().isNewerThan(newest); i--) {
             MasterChange change = all.get(i);
-            pending.put(
+            pending.add(new Pending(
                     change.revision(),
-                    new Pending(
-                            now.clusters()
-                                    .get(change.alias())
-                                    .map(RegisteredCluster::head)
-                                    .orElse(prefix + "/" + change.alias()),
-                            change.decidedAt()));
+                    now.clusters()
+                            .get(change.alias())
+                            .map(RegisteredCluster::head)
+                            .orElse(prefix + "/" + change.alias()),
+                    change.decidedAt()));
         }
         if (!all.isEmpty()) {
             Revision oldest = all.get(0).revision();
             times.headMap(oldest).clear();
-            pending.keySet().removeIf(oldest::isNewerThan);
+            pending.removeIf(change -> oldest.isNewerThan(change.revision()));
         }
         seen = all;
     }

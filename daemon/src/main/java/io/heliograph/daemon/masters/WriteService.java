@@ -77,6 +77,7 @@ import org.slf4j.LoggerFactory;
 public final class WriteService {
 
     private static final Duration PAUSE = Duration.ofMillis(50);
+    private static final Duration MAX_BATCH_WAIT = Duration.ofMillis(100);
 
     private static final Logger LOG = LoggerFactory.getLogger(WriteService.class);
 
@@ -89,6 +90,7 @@ public final class WriteService {
     private final Duration timeout;
     private final FormatLevel.Support formats;
     private final MasterAddresses addresses;
+    private final CommandBatcher batcher;
 
     private final Object epochLock = new Object();
     /** The term in which this node made sure that the group has its epoch. */
@@ -118,6 +120,7 @@ public final class WriteService {
         this.timeout = timeout;
         this.formats = formats;
         this.addresses = new MasterAddresses(log, state, resolver);
+        this.batcher = new CommandBatcher(MAX_BATCH_WAIT, entry -> log.append(entry, timeout));
     }
 
     /** As {@link #add(String, HostPort, boolean, ClusterSettings)}, for an unmonitored cluster. */
@@ -559,8 +562,7 @@ public final class WriteService {
         return beginGroup()
                 .or(() -> checkLevel(command))
                 .map(CompletableFuture::completedFuture)
-                .orElseGet(
-                        () -> log.append(CommandCodec.encode(command), timeout).thenApply(this::outcomeOf));
+                .orElseGet(() -> batcher.append(command).thenApply(this::outcomeOf));
     }
 
     /** Rejects a command that a member could not read: that member would stop. */

@@ -290,9 +290,10 @@ public final class Metrics implements DeliveryMetrics {
     private void updateMasterChanges() {
         uncounted.forEach(Counter::increment);
         uncounted.clear();
+        long counted = countedRevision; // the changes of one log entry share a revision
         for (MasterChange change : masterChanges.get()) {
-            if (change.revision().value() > countedRevision && change.decidedAt() >= started) {
-                countedRevision = change.revision().value();
+            if (change.revision().value() > counted && change.decidedAt() >= started) {
+                countedRevision = Math.max(countedRevision, change.revision().value());
                 uncounted.add(Counter.builder("heliograph.master.changes")
                         .description("Master changes, by kind and by the name of the caller")
                         .tags("cluster", change.alias(), "kind", change.kind().text())

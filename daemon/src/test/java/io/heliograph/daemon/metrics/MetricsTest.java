@@ -233,9 +233,10 @@ class MetricsTest {
 
         assertThat(metrics.scrape()).contains(series + "0.0").doesNotContain("before-the-start");
         history.add(change(3, later, ""));
+        history.add(change(3, later, "")); // in the same log entry
         assertThat(metrics.scrape()).contains(series + "1.0");
-        assertThat(metrics.scrape()).contains(series + "2.0");
-        assertThat(metrics.scrape()).contains(series + "2.0");
+        assertThat(metrics.scrape()).contains(series + "3.0");
+        assertThat(metrics.scrape()).contains(series + "3.0");
     }
 
     @Test

@@ -5,7 +5,6 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -27,16 +26,11 @@ public final class FormerMasters {
      * @param millis the wall clock, in milliseconds since 1970. It may be behind that of the leader which made the change
      */
     public static Set<HostPort> draining(ReplicatedState state, RegisteredCluster cluster, long millis) {
-        List<MasterChange> history = state.history().all();
-        int first = history.size();
-        while (first > 0 && history.get(first - 1).decidedAt() > millis - DRAIN_TIME.toMillis()) {
-            first--;
-        }
-        return history.subList(first, history.size()).stream()
-                .filter(change -> change.alias().equals(cluster.alias())
-                        && (change.kind() == MasterChange.Kind.SWITCHOVER
-                                || change.kind() == MasterChange.Kind.FAILOVER)
-                        && change.decidedAt() < millis + DRAIN_TIME.toMillis())
+        return state.history().of(cluster.alias()).stream()
+                .filter(change ->
+                        (change.kind() == MasterChange.Kind.SWITCHOVER || change.kind() == MasterChange.Kind.FAILOVER)
+                                && change.decidedAt() > millis - DRAIN_TIME.toMillis()
+                                && change.decidedAt() < millis + DRAIN_TIME.toMillis())
                 .map(MasterChange::from)
                 .filter(server -> !server.equals(cluster.master().address())
                         && cluster.monitoring().stream()

@@ -41,8 +41,8 @@ public final class LossMeasurement {
     }
 
     private static Optional<MasterChange> failoverFrom(HostPort old, RegisteredCluster cluster, MasterHistory history) {
-        return history.all().stream()
-                .filter(change -> change.from().equals(old) && change.alias().equals(cluster.alias()))
+        return history.of(cluster.alias()).stream()
+                .filter(change -> change.from().equals(old))
                 .reduce((earlier, later) -> later)
                 .filter(change -> change.kind() == MasterChange.Kind.FAILOVER);
     }
@@ -71,6 +71,8 @@ public final class LossMeasurement {
                                 .filter(known -> known.run().equals(old.run()))
                                 .isPresent();
         return Optional.of(new Command.RecordLoss(
-                failover.revision().value(), new MeasuredLoss(lost.toString(), lost.size(), isExact)));
+                failover.alias(),
+                failover.revision().value(),
+                new MeasuredLoss(lost.toString(), lost.size(), isExact)));
     }
 }

@@ -126,10 +126,7 @@ public final class PromotionDetector {
     /** The addresses that detected promotions have replaced, newest first, since any other change or the return to one of them. */
     public static List<HostPort> replaced(ReplicatedState state, String alias) {
         List<HostPort> replaced = new ArrayList<>();
-        for (MasterChange change : state.history().all()) {
-            if (!change.alias().equals(alias)) {
-                continue;
-            }
+        for (MasterChange change : state.history().of(alias)) {
             if (change.kind() == MasterChange.Kind.DETECTED && !replaced.contains(change.to())) {
                 replaced.add(0, change.from());
             } else {

@@ -48,7 +48,7 @@ final class HookProcesses implements AutoCloseable {
     private static Map<String, String> environment(Call.RunHook call) {
         Map<String, String> environment = new HashMap<>();
         environment.put("HELIOGRAPH_HOOK", call.hook().text());
-        environment.put("HELIOGRAPH_ATTEMPT", Long.toString(call.reparentId()));
+        environment.put("HELIOGRAPH_ATTEMPT", call.alias() + "-" + call.reparentId());
         environment.put("HELIOGRAPH_CLUSTER", call.alias());
         environment.put(
                 "HELIOGRAPH_KIND",

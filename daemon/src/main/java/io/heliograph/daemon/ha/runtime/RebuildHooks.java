@@ -107,7 +107,7 @@ final class RebuildHooks implements AutoCloseable {
         Map<String, String> environment = new HashMap<>(variables);
         environment.put("HELIOGRAPH_HOOK", hook.text());
         environment.put("HELIOGRAPH_CLUSTER", job.alias());
-        environment.put("HELIOGRAPH_ATTEMPT", Long.toString(job.rebuild().id()));
+        environment.put("HELIOGRAPH_ATTEMPT", job.alias() + "-" + job.rebuild().id());
         environment.put("HELIOGRAPH_PRODUCT", job.flavor().product());
         HookProcesses.putServer(environment, "HELIOGRAPH_SERVER", job.server());
         HookProcesses.putServer(

@@ -144,10 +144,14 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         long skip = (long) PAGE_SIZE * page(request.path("page"));
         List<MasterChange> all = node.state().history().all();
         ArrayNode list = Json.array();
+        long id = Long.MAX_VALUE;
         for (int i = all.size() - 1; i >= 0 && list.size() < PAGE_SIZE; i--) {
             MasterChange change = all.get(i);
+            // the changes of one log entry share a revision, but need different ids
+            boolean isInBatch = i + 1 < all.size() && all.get(i + 1).revision().equals(change.revision());
+            id = isInBatch ? id - 1 : change.revision().index() * Command.Batch.MAX_COMMANDS;
             if ((alias.isEmpty() || change.alias().equals(alias)) && --skip < 0) {
-                list.add(recovery(change));
+                list.add(recovery(id, change));
             }
         }
         return ApiResponse.ok(list);
@@ -162,16 +166,15 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         }
     }
 
-    private ObjectNode recovery(MasterChange change) {
+    private ObjectNode recovery(long id, MasterChange change) {
         String name = node.state()
                 .clusters()
                 .get(change.alias())
                 .map(OrchestratorClustersApi::name)
                 .orElse("");
         String time = Instant.ofEpochMilli(change.decidedAt()).toString();
-        ObjectNode recovery = Json.object()
-                .put("Id", change.revision().index())
-                .put("UID", Long.toString(change.revision().value()));
+        ObjectNode recovery =
+                Json.object().put("Id", id).put("UID", change.revision().value() + "-" + change.alias());
         ObjectNode analysis = recovery.putObject("AnalysisEntry");
         analysis.set("AnalyzedInstanceKey", OrchestratorInstancesApi.key(change.from()));
         analysis.set("ClusterDetails", Json.object().put("ClusterName", name).put("ClusterAlias", change.alias()));

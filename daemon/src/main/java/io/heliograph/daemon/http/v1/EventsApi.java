@@ -175,7 +175,15 @@ public final class EventsApi implements AutoCloseable {
         index = applied;
         Map<String, String> current = new HashMap<>();
         for (RegisteredCluster cluster : machine.state().clusters().all()) {
-            current.put(cluster.alias(), cluster.master().address().toString());
+            // the entry that is being applied is not in the history yet
+            boolean isEarly = cluster.revision().index() > applied
+                    && cluster.revision().epoch() == machine.state().epoch()
+                    && masters.containsKey(cluster.alias());
+            current.put(
+                    cluster.alias(),
+                    isEarly
+                            ? masters.get(cluster.alias())
+                            : cluster.master().address().toString());
         }
         Map<String, MasterChange> latestChanges = new HashMap<>();
         machine.state().history().all().forEach(change -> latestChanges.put(change.alias(), change));

@@ -76,7 +76,7 @@ class HookProcessesTest {
                 .containsExactlyInAnyOrder(
                         "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                         "HELIOGRAPH_HOOK=pre-promote",
-                        "HELIOGRAPH_ATTEMPT=42",
+                        "HELIOGRAPH_ATTEMPT=orders-42",
                         "HELIOGRAPH_CLUSTER=orders",
                         "HELIOGRAPH_KIND=manual-failover",
                         "HELIOGRAPH_OLD_MASTER_HOST=db1",

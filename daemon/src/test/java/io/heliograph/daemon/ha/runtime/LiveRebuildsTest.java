@@ -125,7 +125,7 @@ class LiveRebuildsTest {
         String script = "echo $* $(env | grep ^HELIOGRAPH_ | sort | cut -d= -f2); exit 1";
 
         assertThat(with(script).copy(JOB).join().message())
-                .endsWith("orders db1 3306 7 orders db2 3307 rebuild MariaDB 0-1:1-9 db1 3306 running");
+                .endsWith("orders db1 3306 orders-7 orders db2 3307 rebuild MariaDB 0-1:1-9 db1 3306 running");
     }
 
     @Test
